@@ -55,6 +55,8 @@ export class SimGuest {
   statusBefore: GuestRunState;
   changedAtMs = 0;
   startedAtMs = 0;
+  /** True once the agent has sent it a DNS query, which puts it into the neighbour table. */
+  wasQueried = false;
   pid = 0;
   /** Every occasion on which the guest was stopped from outside. */
   readonly interruptions: GuestInterruption[] = [];

@@ -29,6 +29,7 @@ export function createSimNet(world: SimCluster): NetworkProbe {
   return {
     connect: reached,
     lookUp: async ({ server }, deadlineMs) => {
+      for (const guest of world.guests.all) if (guest.up && guest.inside?.address === server.host) guest.wasQueried = true;
       await reached(server, deadlineMs);
       return { code: 'NOERROR', records: 1 };
     },

@@ -70,7 +70,7 @@ const generatedFiles: Readonly<Record<string, ((node: SimNode, world: SimCluster
 };
 
 /** Formats `/proc/net/arp` as the kernel does (arp_format_neigh_entry in net/ipv4/arp.c). */
-function formatArpTable(node: SimNode, { corosync, spec, storages }: SimCluster): string {
+function formatArpTable(node: SimNode, { corosync, guests, spec, storages }: SimCluster): string {
   const vmid = spec.quorum?.qdevice?.on;
   const device =
     corosync.qdeviceVotes === 0
@@ -84,7 +84,10 @@ function formatArpTable(node: SimNode, { corosync, spec, storages }: SimCluster)
         ? []
         : [[server, getGuestMacAddress(servedBy).toLowerCase()]],
     );
-  const neighbour = [...device, ...servers];
+  const nameServers = guests.all.flatMap(({ up, wasQueried, inside, vmid: id }) =>
+    up && wasQueried && inside !== undefined ? [[inside.address, getGuestMacAddress(id).toLowerCase()]] : [],
+  );
+  const neighbour = [...device, ...servers, ...nameServers];
   return ['IP address       HW type     Flags       HW address            Mask     Device\n']
     .concat(
       neighbour.map(([ip = '', mac = '']) => `${ip.padEnd(16)} 0x${'1'.padEnd(10)}0x${'2'.padEnd(10)}${mac}     ${'*'.padEnd(8)} vmbr0\n`),

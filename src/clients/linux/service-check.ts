@@ -1,6 +1,6 @@
 /** Checks from the local node whether a service responds over TCP, DNS or HTTP. */
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { textQuery, type Query } from '../core/query.ts';
+import { optionalFileQuery, type Query } from '../core/query.ts';
 import type { ServiceCheck } from '../../model/network/service-check.ts';
 import { HttpRequestError } from '../../ports/http.ts';
 import { NetworkProbeError, type DnsQuestion } from '../../ports/net.ts';
@@ -48,10 +48,15 @@ export async function probeServiceAndGetFailure(
 }
 
 /** Checks whether a DNS server responds. The query asks for the root name servers, because every resolver can answer that. */
-export async function isDnsServerResponding(host: string, over: DnsQuestion['transport'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
+export async function isDnsServerResponding(
+  host: string,
+  over: DnsQuestion['transport'],
+  { net }: Pick<Ports, 'net'>,
+  timeoutMs: number = checkTimeoutMs,
+): Promise<boolean> {
   const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', transport: over };
   return (
-    (await captureFailure(async () => ((await net.lookUp(question, checkTimeoutMs)).code === 'NOERROR' ? undefined : 'it refuses'))) ===
+    (await captureFailure(async () => ((await net.lookUp(question, timeoutMs)).code === 'NOERROR' ? undefined : 'it refuses'))) ===
     undefined
   );
 }
@@ -67,7 +72,8 @@ async function captureFailure(check: () => Promise<string | undefined | void>): 
 }
 
 /** Lists the DNS servers that the machine uses. Source: `man resolv.conf`. */
-export const nameServersQuery: Query<readonly string[]> = textQuery(
+export const nameServersQuery: Query<readonly string[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/resolv.conf'),
+  [],
   (text) => [...text.matchAll(/^[ \t]*nameserver[ \t]+(\S+)/gm)].flatMap(([, address = '']) => (address === '' ? [] : [address])),
 );

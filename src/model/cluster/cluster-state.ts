@@ -34,6 +34,8 @@ export interface ClusterState {
   readonly storageServers?: Readonly<Record<string, string>>;
   /** Tells which node or guest hosts the server of each storage that guests depend on. */
   readonly serverLocations?: readonly StorageServerLocation[];
+  /** The name servers of the local node. This field is undefined if it has fewer than two. */
+  readonly nameServers?: QueryResult<readonly NameServerLocation[]>;
   /** The `crs` setting in datacenter.cfg, which configures the HA manager's balancer. */
   readonly crs?: string;
   /** The migration network from datacenter.cfg, such as `10.1.2.0/24`. */
@@ -59,6 +61,15 @@ export interface StorageServerLocation {
    * If no node has heard from the server, the guests that were not known to be running. The server may be one of them, so it has to be
    * located again once any of them runs.
    */
+  readonly stoppedVmids?: readonly number[];
+}
+
+export interface NameServerLocation {
+  /** The address in resolv.conf. */
+  readonly address: string;
+  /** The guest that has the address. It is missing if the server is outside the cluster, behind a router or down. */
+  readonly vmid?: number;
+  /** If `vmid` is missing, the guests that have been down whenever the address was looked up. The server may be one of them. */
   readonly stoppedVmids?: readonly number[];
 }
 

@@ -90,7 +90,7 @@ export type TemporaryChange =
   | GuestChangeBase<'guest-left'>
   /** The guest was stopped through the HA manager. `requested` is its previous HA state. */
   | (GuestChangeBase<'ha-stopped'> & { readonly requested: string })
-  /** The HA manager moved the guest and will not move it back, because failback is disabled. */
+  /** The HA manager moved the guest and will not move it back, because failback is disabled or the run requested the move. */
   | GuestChangeBase<'ha-moved'>
   /**
    * The services of a machine that is not a cluster node were taken offline for patching. `back` is the step that brings them online again.

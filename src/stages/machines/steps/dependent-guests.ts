@@ -6,7 +6,6 @@ import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/gues
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
-import { guestToMachineIdentity } from '../../../gates/dependencies.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -16,7 +15,7 @@ import { getHostShell, getLocalShell, type RunContext } from '../../../engine/ru
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRestartedGuestsOrPause, recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
-import { readStorageDependencies } from '../../pve/discovery/dependencies.ts';
+import { readDependenciesOfStoppedGuests } from '../../pve/discovery/dependencies.ts';
 import { shutdownGracePeriodMs } from '../../pve/migration/guest-operation.ts';
 import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
@@ -92,7 +91,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     work: 'moving guests away',
   },
   {
-    dependencies: (step, _memo, context) => readStorageDependencies(listDependantFacts(step, context).map(guestToMachineIdentity), context),
+    dependencies: (step, _memo, context) => readDependenciesOfStoppedGuests(listDependantFacts(step, context), context),
     run: async (step, _memo, context) => {
       const { run } = context.state();
       await recordGuestHealthBaselines(step.node, listDependantFacts(step, context), context);

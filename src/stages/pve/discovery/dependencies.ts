@@ -20,7 +20,8 @@ import { isGuestUp } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
-import type { Step } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
+import { readNameServerDependencies, type InterruptionCircumstances } from './name-server-activity.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
 
@@ -77,10 +78,15 @@ export async function readQuorumDependencyOnQdevice(context: RunContext): Promis
   });
 }
 
-/** Decides whether a drain may shut this guest down or restart it elsewhere, given the backup tasks and storages that depend on it. */
-export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<MachineDowntimeVerdict> {
+/** Decides whether a drain may shut this guest down or restart it elsewhere, given the backups, storages and DNS clients that depend on it. */
+export async function assessGuestRestart(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  context: RunContext,
+  circumstances: InterruptionCircumstances = {},
+): Promise<MachineDowntimeVerdict> {
   if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
-  return assessMachineDowntime(await readGuestDependencies(guest, cluster, context));
+  return assessMachineDowntime(await readGuestDependencies(guest, cluster, circumstances, context));
 }
 
 /** Reads what depends on the guests that the HA manager restarts for this step. Nothing is queried unless HA manages a server. */
@@ -88,13 +94,43 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const { config } = context.runtime;
   const cached = context.getClusterState();
   const isServer = (guest: GuestFacts) =>
-    findMachineConfigByVmid(config, guest.vmid)?.[1].kind === 'pbs' || mayServeStorage(guestToMachineIdentity(guest), cached);
+    findMachineConfigByVmid(config, guest.vmid)?.[1].kind === 'pbs' ||
+    cached.nameServers !== undefined ||
+    mayServeStorage(guestToMachineIdentity(guest), cached);
   if (cached.guests.known && !cached.guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined && isServer(guest)))
     return [];
   const { snapshot: cluster } = await refreshClusterState(context);
   const dependencies: QueryResult<MachineDependency>[] = [];
-  for (const guest of listGuestsDisruptedByStep(step, cluster, context.state().plan, config))
-    dependencies.push(...(await readGuestDependencies(guest, cluster, context)).map((one) => nameProvider(one, guest)));
+  const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, config);
+  // The step has no effect on a guest that is already leaving, or that the return step has to bring back.
+  const affected = guests.filter(({ vmid, ha }) =>
+    step.kind === 'maintenance-on'
+      ? !/^(migrate|relocate)$/.test(ha?.crmState ?? '')
+      : !context.state().loans.some((change) => change.kind === 'ha-moved' && change.vmid === vmid),
+  );
+  const circumstances = { together: affected.map(({ vmid }) => vmid), starting: listVmidsStartedBeforeStep(step, context) };
+  for (const guest of affected)
+    dependencies.push(...(await readGuestDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
+  return dependencies;
+}
+
+/** If the end of a node's HA maintenance has to wait, the node's turn first tries once to start the guests that were stopped on it. */
+function listVmidsStartedBeforeStep({ id, node }: Step, context: RunContext): readonly number[] {
+  if (id !== buildNodeStepId(node, 'maintenance-off')) return [];
+  const state = context.state();
+  return state.loans
+    .flatMap((change) => ((change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === node ? [change.vmid] : []))
+    .filter((vmid) => listMovesOfGuest(state, vmid).at(-1)?.how !== 'start');
+}
+
+/** Reads what depends on guests that are shut down together, because the machine that has their disks is patched. */
+export async function readDependenciesOfStoppedGuests(guests: readonly GuestFacts[], context: RunContext): Promise<Dependencies> {
+  const dependencies = [...(await readStorageDependencies(guests.map(guestToMachineIdentity), context))];
+  if (context.getClusterState().nameServers === undefined) return dependencies;
+  const { snapshot: cluster } = await refreshClusterState(context);
+  const circumstances = { together: guests.map(({ vmid }) => vmid) };
+  for (const guest of guests)
+    dependencies.push(...(await readNameServerDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
   return dependencies;
 }
 
@@ -103,11 +139,17 @@ function nameProvider(dependency: QueryResult<MachineDependency>, guest: GuestFa
   return dependency.known ? knownValue({ ...dependency.value, provider }) : unknownValue(`${provider}: ${dependency.why}`);
 }
 
-async function readGuestDependencies(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<Dependencies> {
+async function readGuestDependencies(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  circumstances: InterruptionCircumstances,
+  context: RunContext,
+): Promise<Dependencies> {
   const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];
   return [
     ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
     ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
+    ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
   ];
 }

@@ -9,7 +9,7 @@ import { clusterLockHolderQuery } from '../../../clients/proxmox/cluster/cluster
 import { readClusterTasks } from '../clients/tasks.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { isNonConsoleTask, filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
-import { tryQuery } from '../../../clients/core/query.ts';
+import { nameServersQuery } from '../../../clients/linux/service-check.ts';
 import type { HostQueryResult, TaskFacts } from '../../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -17,12 +17,13 @@ import { addStoredBackupsToClusterState } from './backup-listings.ts';
 import { addBackupServerTasksToGuests } from './backup-servers.ts';
 import { completeCephFacts } from './ceph.ts';
 import { collectNodeFacts } from './observe-host.ts';
+import { locateNameServers } from './name-servers.ts';
 import { locateStorageServers } from './storage-servers.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-guests.ts';
 import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
 import { noVotes, observeQuorum, listMemberHosts, buildMembership, addQdeviceGuest, buildNodeFacts } from './membership.ts';
-import { tryRead } from './try-read.ts';
+import { tryQueries, tryRead } from './try-read.ts';
 import { withVmMemorySetting } from '../../../model/guests/guest.ts';
 import { getAlertmanagerConfig } from '../../../config/sections/alertmanager.ts';
 import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.ts';
@@ -46,23 +47,24 @@ export async function discoverCluster(
   // Alertmanager is queried only when the cluster state is read from scratch, so that an unresponsive Alertmanager cannot slow down every
   // poll of a run.
   const alertNames = previous === undefined ? getAlertmanagerConfig(runtime.config)?.wait_for : undefined;
-  const [{ quorum, configured }, view, tasks, ceph, lock, nodes, alertmanager] = await Promise.all([
+  const [{ quorum, configured }, view, tasks, ceph, { lock, resolvers }, nodes, alertmanager] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
     readGuestAndHaState(local, clock.now()),
     needsTaskList ? tryRead(() => readClusterTasks(local)) : undefined,
     readCephFacts(local),
-    tryQuery(local, clusterLockHolderQuery),
+    tryQueries(local, { lock: clusterLockHolderQuery, resolvers: nameServersQuery }),
     Promise.all(listMemberHosts(members).map((host) => collectNodeFacts({ shell, host }, runtime.config, runtime.ports))),
     alertNames && readAlertmanagerFacts(alertNames, runtime),
   ]);
   const reachable = listMemberHosts(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
-  const [guests, hosts, running, servers] = await Promise.all([
+  const [guests, hosts, running, servers, nameServers] = await Promise.all([
     addReplicas(view, shell, listMemberHosts(members)),
     addNodeAddresses(nodes, view.cluster, shell, listMemberHosts(members)).then((all) =>
       addNodeFiles(all, view, shell, listMemberHosts(members)),
     ),
     collectRunningTasks(nodes, tasks, local),
     locateStorageServers({ ...getClusterSettings(view.cluster), guests: view.guests }, reachable, view.macs),
+    locateNameServers(resolvers, view, local, runtime.ports, previous?.nameServers),
   ]);
   const state: ClusterState = {
     takenAtMs: clock.now(),
@@ -74,6 +76,7 @@ export async function discoverCluster(
     ha: guests.ha,
     ...getClusterSettings(guests.cluster),
     ...servers,
+    ...nameServers,
     tasks: running,
     ceph: await completeCephFacts(ceph, hosts, local),
     lock,

@@ -17,6 +17,7 @@ import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
 import { readMigrationFailureCause, readFailedMigrationTasks, getHaServicesBeforeMaintenance } from './ha-drain.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
+import { noteHaMoveRequest, type InterruptionCircumstances } from '../discovery/name-server-activity.ts';
 
 /** Requests are repeated after this delay, because the HA manager silently ignores a request that it cannot carry out. */
 const haRequestRetryMs = 60_000;
@@ -95,6 +96,7 @@ export async function requestHaMoveToOriginalNode(
   change: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,
   mover: MigrationStepState,
   cluster: ClusterState,
+  circumstances: InterruptionCircumstances,
 ): Promise<void> {
   const { records, context } = mover;
   const { config, ports } = context.runtime;
@@ -105,7 +107,7 @@ export async function requestHaMoveToOriginalNode(
   const now = ports.clock.elapsed();
   const record = records.get(vmid);
   if (record.haMoveRequestedAtMs !== undefined && now - record.haMoveRequestedAtMs < haRequestRetryMs) return;
-  const verdict = await assessGuestRestart(guest, cluster, context);
+  const verdict = await assessGuestRestart(guest, cluster, context, circumstances);
   if (verdict.kind === 'refuse') record.strandedReason = `${change.home}: ${verdict.why}`;
   if (verdict.kind !== 'proceed') return;
   const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager did not move it' }, mover);
@@ -132,6 +134,7 @@ export async function requestHaMoveToOriginalNode(
   record.haMoveRequestedAtMs = now;
   // The HA manager would carry out a move to any release. A withheld request counts as a failed attempt, and its reason is reported above.
   if (findReleaseObstacles(getNodeOrThrow(cluster, guest.node), getNodeOrThrow(cluster, change.home)).length > 0) return;
+  noteHaMoveRequest(vmid, context);
   await requestHaServiceMigration(getLocalShell(context), sid, change.home);
 }
 

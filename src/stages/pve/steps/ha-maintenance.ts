@@ -16,6 +16,7 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
+import { moveNameServerBeforeHaMaintenance } from '../migration/ha-name-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { repeatNodeChecks } from './wait-for-checks.ts';
@@ -43,6 +44,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   run: async (step, _remembered, context) => {
     const { node } = step;
     assertHaTargetsOnSuitableRelease(node, context);
+    await moveNameServerBeforeHaMaintenance(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await confirmStepAllowed(step, context);

@@ -1,7 +1,8 @@
 /** Runs one round of a return step: finds the guests that are still away, and starts the operations that bring them home. */
 import { isAtIncomingMigrationLimit, countFreeMigrationSlots, type InFlightMove } from '../placement/concurrency.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { isNameServer } from '../../../gates/name-servers.ts';
+import { listVmidsAwaitingStart, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -21,6 +22,7 @@ import { evacuationNeedsTargetNode } from '../../../model/guests/evacuation-meth
 import { assessGuestRestart } from '../discovery/dependencies.ts';
 import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
+import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import {
   findTimedOutShutdownRequestTimeMs,
@@ -121,6 +123,11 @@ export async function dispatchReturnMoves(
   const due = [...ready]
     .sort((a, b) => Number(a.loan.home !== step.node) - Number(b.loan.home !== step.node))
     .filter(({ guest, loan: change }) => !needsOnlyStart(change) || isGuestNextInStartOrder(guest, others, cluster));
+  const circumstances: InterruptionCircumstances = {
+    starting: listVmidsAwaitingStart(away.map(({ loan: change }) => change)),
+    leavingMaintenance: isHeld ? undefined : step.node,
+    isOptional: true,
+  };
   const sent: InFlightMove[] = [];
   for (const awayGuest of due) {
     const { guest, loan: change } = awayGuest;
@@ -129,8 +136,9 @@ export async function dispatchReturnMoves(
     const isTargetAtLimit =
       guest.node !== change.home && isAtIncomingMigrationLimit(change.home, [...activeMoves, ...sent], cluster, limits);
     if (!isManaged && (sent.length >= freeSlots || isTargetAtLimit)) continue;
-    if (!isManaged) sent.push({ from: guest.node, to: change.home });
-    await sendHome(awayGuest, cluster, mover);
+    const outcome = await sendHome(awayGuest, cluster, circumstances, mover);
+    // A name server that waits for the other one must leave its slot free, because the other one may need it to start.
+    if (!isManaged && outcome !== 'waits-for-name-server') sent.push({ from: guest.node, to: change.home });
   }
   const next = findNextNode(step, context);
   if (next !== undefined && getActiveGuestMoves(context).length > 0) await prefetchDrainPreconditions(next, context);
@@ -270,12 +278,17 @@ export function findNextNode(step: MoveGuestsBackStep, context: RunContext): str
   return plan?.tracks.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
 }
 
-async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterState, mover: ReturnState): Promise<void> {
+async function sendHome(
+  { guest, loan: change }: AwayGuest,
+  cluster: ClusterState,
+  circumstances: InterruptionCircumstances,
+  mover: ReturnState,
+): Promise<'waits-for-name-server' | void> {
   const { context } = mover;
   const { home } = change;
   if (change.kind === 'guest-stopped' || change.kind === 'guest-left') return startGuestOperation(guest, 'start', guest.node, context);
   if (change.kind === 'ha-stopped') return restoreHaRequestedState(change, cluster, context);
-  if (change.kind === 'ha-moved') return requestHaMoveToOriginalNode(guest, change, mover, cluster);
+  if (change.kind === 'ha-moved') return requestHaMoveToOriginalNode(guest, change, mover, cluster, circumstances);
   const { config } = context.runtime;
   const phase = await getNextOfflineMovePhase(guest, context);
   const reboot = phase === undefined && guest.node !== home ? await detectNodeRebootSinceGuestMove(guest, context) : undefined;
@@ -295,7 +308,7 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
     nearlyFull: 'allow',
     forbiddenTargets: [],
   });
-  const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
+  const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context, circumstances) : undefined;
   const obstacles = [
     ...(options.way === undefined || evacuationNeedsTargetNode(options.way) ? [] : ['the policy for this guest does not allow migration']),
     ...findMigrationObstacles(guest, home, cluster, options),
@@ -318,6 +331,8 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
     record.offlineMoveFailure = `${home}: ${obstacles.join('; ')}`;
     return startGuestOperation(guest, 'start', guest.node, context);
   }
+  // The other name server's move or start has a timeout of its own, which may be longer.
+  if (verdict?.kind === 'wait' && obstacles.length === 1 && isNameServer(guest, context.getClusterState())) return 'waits-for-name-server';
   if (hasGuestWaitedTooLong(guest.vmid, blockedReturnTimeoutMs, mover)) record.strandedReason = `${home}: ${obstacles.join('; ')}`;
 }
 

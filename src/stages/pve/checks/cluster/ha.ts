@@ -12,6 +12,7 @@ import {
 } from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
+import { checkNameServersInHaMaintenance } from '../guests/name-servers.ts';
 import { isToleratedOfflineNode } from './offline-nodes.ts';
 
 /** The HA manager itself considers a status of this age stale. */
@@ -31,6 +32,7 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
       .filter((node) => !isToleratedOfflineNode(node, context))
       .flatMap((node) => checkHaNode(node.name, activeHa.nodes[node.name], hasActiveServices, context)),
     activeHa.services.flatMap((service) => checkHaService(service, activeHa, context)),
+    checkNameServersInHaMaintenance(context),
   ].flat();
 };
 

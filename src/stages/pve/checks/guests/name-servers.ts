@@ -1,0 +1,23 @@
+/** Warns if HA maintenance will take all name servers out of service together. */
+import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance } from '../../../../gates/name-servers.ts';
+import { formatGuestTitle } from '../../../../model/guests/guest.ts';
+import { formatList } from '../../../../model/text/format.ts';
+import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
+
+export function checkNameServersInHaMaintenance(context: PreflightContext): readonly FindingWithoutCheckName[] {
+  const { cluster, config } = context;
+  return context.checkedNodes.flatMap(({ name }): readonly FindingWithoutCheckName[] => {
+    const atRisk = listNameServersAtRiskInHaMaintenance(name, cluster, config);
+    if (atRisk.length === 0 || !context.willEvacuate(name)) return [];
+    if (atRisk.some((guest) => listTargetsBeforeHaMaintenance(guest, cluster).length > 0)) return [];
+    return [
+      {
+        severity: 'warning',
+        subject: name,
+        what: `all name servers may be down for a moment when HA maintenance of ${name} begins or ends`,
+        seen: `HA rules keep ${formatList(atRisk.map(formatGuestTitle))} from being moved separately`,
+        next: 'run the name servers on different nodes, or give another node the same priority in their HA rules',
+      },
+    ];
+  });
+}

@@ -1,0 +1,132 @@
+/** Observes the other name servers before one of them is interrupted: whether they answer, and what is happening to their guests. */
+import { isDnsServerResponding } from '../../../clients/linux/service-check.ts';
+import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
+import type { PerRunState } from '../../../engine/per-run-state.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
+import { findNameServerBlocker, type NameServerActivity, type OtherNameServer } from '../../../gates/name-servers.ts';
+import { getNodeOrThrow, type ClusterState, type NameServerLocation } from '../../../model/cluster/cluster-state.ts';
+import { getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { listHaServices } from './ha-settled.ts';
+
+/** What else happens during the step that wants to interrupt a guest. */
+export interface InterruptionCircumstances {
+  /** The guests that are interrupted at the same moment. */
+  readonly together?: readonly number[];
+  /** The stopped guests that the run is going to start without waiting for the interruption. */
+  readonly starting?: readonly number[];
+  /** The node whose HA maintenance ends meanwhile, so that the HA manager moves its containers back. */
+  readonly leavingMaintenance?: string | undefined;
+  /** True if the guest can just as well stay where it is. */
+  readonly isOptional?: boolean;
+}
+
+interface NameServerWatch {
+  /** When each address was first found silent while nothing was moving its guest. All times are monotonic. */
+  readonly silentSinceMs: Map<string, number>;
+  /** When the HA manager was last asked to move each guest. */
+  readonly haMoveRequestedAtMs: Map<number, number>;
+}
+
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    nameServerWatch?: NameServerWatch;
+  }
+}
+
+function getWatch({ perRun }: RunContext): NonNullable<PerRunState['nameServerWatch']> {
+  return (perRun.nameServerWatch ??= { silentSinceMs: new Map(), haMoveRequestedAtMs: new Map() });
+}
+
+/** The HA manager reads its queue every ten seconds. Until then, its status does not show a requested move. */
+const haQueueDelayMs = 30_000;
+
+export function noteHaMoveRequest(vmid: number, context: RunContext): void {
+  getWatch(context).haMoveRequestedAtMs.set(vmid, context.runtime.ports.clock.elapsed());
+}
+
+/** Reads whether the guest is needed as a name server. Nothing is queried for any other guest. */
+export async function readNameServerDependencies(
+  { vmid }: Pick<GuestFacts, 'vmid'>,
+  cluster: ClusterState,
+  circumstances: InterruptionCircumstances,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const cached = context.getClusterState().nameServers;
+  const isOutdated = cached !== undefined && (!cached.known || cached.value.some(({ stoppedVmids }) => stoppedVmids?.includes(vmid)));
+  const servers = isOutdated ? (await context.refreshClusterState()).nameServers : cached;
+  if (servers === undefined) return [];
+  if (!servers.known) return [unknownValue(`cannot determine which guests are name servers: ${servers.why}`)];
+  if (!servers.value.some((server) => server.vmid === vmid)) return [];
+  const interrupted = [vmid, ...(circumstances.together ?? [])];
+  const others = servers.value.filter((server) => server.vmid === undefined || !interrupted.includes(server.vmid));
+  const observed = await Promise.all(others.map((server) => observeServer(server, interrupted, cluster, circumstances, context)));
+  return [knownValue({ kind: 'name-server', ...omitUndefined({ outage: findNameServerBlocker(observed) }) })];
+}
+
+/** If several guests may be the server, the first of these activities counts. */
+const activitiesByPrecedence: readonly NameServerActivity[] = ['moving', 'awaiting-start', 'stopping', 'restarted', 'stranded'];
+
+async function observeServer(
+  { address, vmid, stoppedVmids = [] }: NameServerLocation,
+  interrupted: readonly number[],
+  cluster: ClusterState,
+  circumstances: InterruptionCircumstances,
+  context: RunContext,
+): Promise<OtherNameServer> {
+  const { ports } = context.runtime;
+  const answers = await isDnsServerResponding(address, 'udp', ports);
+  const activities = valueOrDefault(cluster.guests, [])
+    .filter((guest) => (guest.vmid === vmid || stoppedVmids.includes(guest.vmid)) && !interrupted.includes(guest.vmid))
+    .map((guest) => getActivity(guest, cluster, circumstances, context));
+  const activity = activitiesByPrecedence.find((candidate) => activities.includes(candidate)) ?? 'none';
+  const { silentSinceMs } = getWatch(context);
+  if (answers || activity !== 'restarted') {
+    silentSinceMs.delete(address);
+    return { address, activity, ...(answers ? {} : { silentForMs: 0 }) };
+  }
+  const sinceMs = silentSinceMs.get(address) ?? ports.clock.elapsed();
+  silentSinceMs.set(address, sinceMs);
+  return { address, activity, silentForMs: ports.clock.elapsed() - sinceMs };
+}
+
+function getActivity(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  { starting = [], leavingMaintenance, isOptional = false }: InterruptionCircumstances,
+  context: RunContext,
+): NameServerActivity {
+  const state = context.state();
+  const last = listMovesOfGuest(state, guest.vmid).at(-1);
+  if (last?.end === 'under-way' && last.how === 'shutdown') return 'stopping';
+  if (last?.end === 'under-way' && last.how !== 'live-migration' && last.how !== 'disk-migration') return 'moving';
+  if (isBeingRestartedByHa(guest, cluster, leavingMaintenance, context)) return 'moving';
+  if (starting.includes(guest.vmid)) return 'awaiting-start';
+  // A drain journals a guest as stopped during an offline move too, and it starts such a guest again by itself.
+  if (last !== undefined && (last.how === 'halt' || last.how === 'offline-migration') && last.end === 'arrived') return 'awaiting-start';
+  if (listVmidsAwaitingStart(state.loans).includes(guest.vmid) && last?.how !== 'start') return isOptional ? 'stranded' : 'none';
+  if (last?.how === 'start' && last.end === 'stayed' && isOptional) return 'stranded';
+  const wasRestored = state.returned.some(({ loan: change }) => change.vmid === guest.vmid);
+  return last !== undefined || wasRestored || guest.ha?.requested === 'started' ? 'restarted' : 'none';
+}
+
+function isBeingRestartedByHa(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  leavingMaintenance: string | undefined,
+  context: RunContext,
+): boolean {
+  const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
+  if (guest.kind !== 'lxc' || service?.requested !== 'started' || service.state === 'error') return false;
+  const requestedAtMs = getWatch(context).haMoveRequestedAtMs.get(guest.vmid) ?? Number.NEGATIVE_INFINITY;
+  if (service.target !== undefined || context.runtime.ports.clock.elapsed() - requestedAtMs < haQueueDelayMs) return true;
+  const isInMaintenance = (node: string) =>
+    node !== leavingMaintenance && context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+  if (isInMaintenance(service.node)) return true;
+  const { maintenanceNode } = service;
+  if (maintenanceNode === undefined || maintenanceNode === service.node || service.failback === false) return false;
+  return !isInMaintenance(maintenanceNode) && getNodeOrThrow(cluster, maintenanceNode).online;
+}

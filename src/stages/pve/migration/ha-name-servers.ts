@@ -1,0 +1,68 @@
+/**
+ * Moves a name server off a node before its HA maintenance begins, if maintenance would restart it while the other one is down. The HA
+ * manager does not bring such a guest back, so the return step moves it home once the other one answers.
+ */
+import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance } from '../../../gates/name-servers.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
+import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
+import { listHaServices } from '../discovery/ha-settled.ts';
+import { refreshClusterState } from '../discovery/refresh.ts';
+import { chooseMigrationTarget } from '../placement/targets.ts';
+import { findGuestTemporaryChange } from './guest-operation.ts';
+import { findPlannedTargetNode } from './reserved-capacity.ts';
+
+/** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
+const pickupTimeoutMs = 60_000;
+
+/** Returns once the HA manager has begun the move. The disruption gate then holds maintenance back until the guest answers again. */
+export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+  const { node } = step;
+  const { config } = context.runtime;
+  if (context.getClusterState().nameServers === undefined) return;
+  const { snapshot: cluster } = await refreshClusterState(context);
+  const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
+  if (atRisk.length === 0 || atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
+  const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
+  if (move === undefined) return;
+  const { guest, target } = move;
+  const title = formatGuestTitle(guest);
+  await confirmStepAllowed(step, context);
+  // A guest with failback would have returned by itself, so it returns even if other guests do not.
+  if ((config.return_guests || hasHaFailback(guest, cluster)) && findGuestTemporaryChange(guest.vmid, context) === undefined)
+    await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid: guest.vmid, guest: guest.kind, title, home: node } });
+  await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
+  const poll = async (): Promise<PollResult<boolean>> =>
+    hasBegunToLeave(guest, (await refreshClusterState(context)).snapshot)
+      ? { value: true }
+      : { waitingFor: `the HA manager to move ${title} to ${target}`, onTimeout: () => false };
+  if (await waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context)) return;
+  await context.record({
+    type: 'warned',
+    subject: title,
+    what: `the HA manager did not move it to ${target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
+    next: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
+  });
+}
+
+function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
+  const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
+  return service !== undefined && (service.target ?? service.node) !== guest.node;
+}
+
+/** Returns a list with the target, or an empty list if no suitable node can take the guest. */
+function chooseTarget(guest: GuestFacts, cluster: ClusterState, context: RunContext): readonly string[] {
+  const suitable = listTargetsBeforeHaMaintenance(guest, cluster);
+  const planned = findPlannedTargetNode(guest, guest.node, context.state());
+  const choice = chooseMigrationTarget(guest, cluster, context.runtime.config, {
+    exclude: cluster.nodes.flatMap(({ name }) => (suitable.includes(name) ? [] : [name])),
+    olderTargets: 'allow',
+    ...(planned === undefined ? {} : { planned }),
+  });
+  return 'node' in choice ? [choice.node] : [];
+}

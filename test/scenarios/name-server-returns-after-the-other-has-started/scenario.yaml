@@ -1,0 +1,12 @@
+intent: A name server must not be restarted on its original node before the one that was shut down for the reboot answers again
+world: three-nodes
+due: [pve2]
+nodes:
+  pve1: { files: { /etc/resolv.conf: "nameserver 10.98.0.110\nnameserver 10.98.0.111\n" } }
+guests:
+  110: { kind: lxc, name: dns1, on: pve2, inside: { services: [unbound.service] } }
+  111: { kind: lxc, name: dns2, on: pve2, start-time: 45s, on-boot: false, inside: { services: [unbound.service] } }
+config: { limits: { moves_at_once: 4 }, guests: { by_vmid: { 111: shutdown } } }
+expect:
+  run: finished
+  guests: { each: { running: true, at-home: true } }
