@@ -20,12 +20,30 @@ ${keys}`;
 const listRunEvents = ({ history }: ScenarioResult): readonly string[] =>
   history.journal.flatMap(({ event }) => (/^run\.(began|abandoned|finished)$/.test(event.type) ? [event.type] : []));
 
+const listPauseCodes = ({ history }: ScenarioResult): readonly string[] =>
+  history.journal.flatMap(({ event }) => (event.type === 'run.paused' ? [event.code] : []));
+
+const closingWindow = `config: { windows: ['sun 04:00-04:32', 'sun 09:00-12:00'], time_zone: UTC }
+do:
+  - { when: pve3 goes down, node: pve3, returns-after: 15m }`;
+
+test('resumes a run with --now instead of waiting for the next window', async () => {
+  const result = await runWithOperator(closingWindow, 'timer: true, resumes-now: true');
+  assert.deepEqual(result.problems, []);
+  assert.equal(listPauseCodes(result).length, 1);
+  assert.ok(result.history.endMs < Date.parse('2026-03-01T06:00Z'));
+});
+
+test('starts a run with --now, which the run remembers when it is killed', async () => {
+  const result = await runWithOperator(`${closingWindow}
+  - { when: start, person: ignores-windows }
+  - { when: pve3 comes up, kill: agent, restart-after: 30m }`);
+  assert.deepEqual(result.problems, []);
+  assert.deepEqual(listPauseCodes(result), []);
+});
+
 test('leaves a run that waits for its next window to the timer', async () => {
-  const result = await runWithOperator(
-    `config: { windows: ['sun 04:00-04:32', 'sun 09:00-12:00'], time_zone: UTC }
-do: [{ when: pve3 goes down, node: pve3, returns-after: 15m }]`,
-    'timer: true',
-  );
+  const result = await runWithOperator(closingWindow, 'timer: true');
   assert.deepEqual(result.problems, []);
   assert.deepEqual(
     result.history.processes.map(({ atMs, isStartedByTimer }) => [new Date(atMs).getUTCHours(), isStartedByTimer]),
@@ -46,6 +64,27 @@ test('cancels a run whose plan has changed, and confirms the new plan', async ()
   assert.deepEqual(result.problems, []);
   assert.deepEqual(listRunEvents(result), ['run.began', 'run.abandoned', 'run.began', 'run.finished']);
   assert.equal(result.cancelledAt, undefined);
+});
+
+test('accepts a changed plan with the id that the pause offers', async () => {
+  const result = await runWithOperator(movingRepository, 'starts-over: true, accepts-plans: true');
+  assert.deepEqual(result.problems, []);
+  assert.deepEqual(listRunEvents(result), ['run.began', 'run.finished']);
+  assert.deepEqual(listPauseCodes(result), ['plan.moved']);
+  assert.match(result.history.processes.at(-1)?.accept?.join() ?? '', /^plan\/\w+$/);
+});
+
+test('adds a hook during a pause, which a confirmed run executes only after it is accepted', async () => {
+  const result = await runWithOperator(
+    `approved: shown
+do: [{ when: pve3 goes down, person: pauses-after-node }]`,
+    'edits: node-hook, accepts-plans: true',
+  );
+  assert.deepEqual(result.problems, []);
+  assert.deepEqual(listPauseCodes(result).slice(1), ['plan.moved']);
+  const accepted = result.history.processes.find(({ accept }) => accept !== undefined);
+  const hooks = result.history.facts.filter(({ event }) => event.type === 'hook.started');
+  assert.ok(accepted !== undefined && hooks.length > 0 && hooks.every(({ atMs }) => atMs >= accepted.atMs));
 });
 
 const cancelAfterUpgrade = `guests: { 102: { ha: { state: started } } }

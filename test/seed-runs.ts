@@ -70,7 +70,7 @@ function generateScenario(seed: number): GeneratedScenario {
   const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
   const {
     drain,
-    work = [],
+    work = start.trigger === undefined ? drawWindowOverride(seed, config) : [],
     world = uniformWorld,
   } = (start.trigger === undefined && start.approved === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
   const only = start.trigger === undefined && drain === undefined ? drawSelection(seed, world) : [];
@@ -133,6 +133,12 @@ function drawSelection(seed: number, { nodes }: WorldSpec): readonly string[] {
   const stream = new SeededRandom(seed).stream('selection');
   const names = Object.keys(nodes);
   return stream.chance(0.25) ? stream.shuffled(names).slice(0, Math.floor(names.length / 2)) : [];
+}
+
+/** Some operators of a cluster with maintenance windows start the run with `--now`. */
+function drawWindowOverride(seed: number, config: Scenario['config']): DrainDraw['work'] {
+  const isDrawn = 'windows' in config && new SeededRandom(seed).stream('starts now').chance(0.12);
+  return isDrawn ? [{ when: 'start', person: 'ignores-windows' }] : [];
 }
 
 interface DrainDraw {

@@ -40,6 +40,68 @@ export function addStorageServer(drawn: SeedWorld, stream: RandomStream): SeedWo
   };
 }
 
+/** Lists the guest that serves the storage `nas` under `machines`, so that its consumers are shut down while it is patched. */
+export function patchStorageGuest(drawn: SeedWorld, stream: RandomStream, nas: OsSpec): SeedWorld {
+  const vmid = drawn.world.storages?.['nas']?.servedBy;
+  const guest = vmid === undefined ? undefined : drawn.world.guests?.[vmid];
+  if (vmid === undefined || guest === undefined) return drawn;
+  // A container has no kernel of its own.
+  const pending = (nas.pending ?? []).filter(({ name }) => guest.kind !== 'lxc' || !name.startsWith('linux-image'));
+  const inside = { ...guest.inside, ...nas, pending, services: [...(guest.inside?.services ?? []), ...(nas.services ?? [])] };
+  // A consumer that HA manages keeps the server from being patched, so only a few stay under HA.
+  const consumers = listRunningGuests(drawn)
+    .filter(([, { storage }]) => storage === 'nas' && stream.chance(0.9))
+    .map(([id, { ha: _ha, ...consumer }]): GuestEntry => [id, consumer]);
+  const guests = getSection(drawn.config, 'guests');
+  const { [vmid]: _patched, ...patch } = getSection(guests, 'patch');
+  return {
+    ...replaceGuests(drawn, [...consumers, [`${vmid}`, { ...guest, config: { ...guest.config, agent: '1' }, inside }]]),
+    config: {
+      ...drawn.config,
+      guests: { ...guests, patch },
+      machines: { ...getSection(drawn.config, 'machines'), files: { kind: 'omv', vmid, name: guest.name ?? '' } },
+    },
+  };
+}
+
+/** Moves the disks of some guests to the physical NAS at this address, and allows these guests to be shut down. */
+export function addNasConsumers(drawn: SeedWorld, stream: RandomStream, address: string): SeedWorld {
+  const consumers = listRunningGuests(drawn).filter(([, { ha, storage }]) => ha === undefined && storage !== 'nas' && stream.chance(0.6));
+  const guests = getSection(drawn.config, 'guests');
+  const policies = Object.fromEntries(consumers.map(([vmid]) => [vmid, 'shutdown']));
+  const { world } = replaceGuests(
+    drawn,
+    consumers.map(([vmid, guest]): GuestEntry => [vmid, { ...guest, storage: 'filer' }]),
+  );
+  return {
+    ...drawn,
+    world: { ...world, storages: { ...world.storages, filer: { type: 'nfs', server: address } } },
+    config: { ...drawn.config, guests: { ...guests, by_vmid: { ...getSection(guests, 'by_vmid'), ...policies } } },
+  };
+}
+
+/** Gives each guest under `machines` a snapshot, and most of them an upgrade that has to be rolled back. */
+export function breakServerUpgrades(drawn: SeedWorld, stream: RandomStream): SeedWorld {
+  return Object.entries(getSection(drawn.config, 'machines') as Readonly<Record<string, { readonly vmid?: number }>>).reduce(
+    (current, [name, entry]) => {
+      const guest = entry.vmid === undefined ? undefined : current.world.guests?.[entry.vmid];
+      if (guest?.inside === undefined) return current;
+      const { pending = [], services = [] } = guest.inside;
+      const damage = stream.pick<OsSpec>([
+        { failing: pending.slice(0, 1).map((update) => update.name) },
+        { losesServices: services.slice(-1) },
+        {},
+      ]);
+      const machines = { ...getSection(current.config, 'machines'), [name]: { ...entry, snapshot: stream.pick([true, true, 'keep']) } };
+      return {
+        ...replaceGuests(current, [[`${entry.vmid}`, { ...guest, inside: { ...guest.inside, ...damage } }]]),
+        config: { ...current.config, machines },
+      };
+    },
+    drawn,
+  );
+}
+
 /** Two guests are the name servers of every node. They may share a node. */
 export function addNameServers(drawn: SeedWorld, stream: RandomStream): SeedWorld {
   const servers = pickServers(drawn, stream, 2).map(([vmid, guest], index): GuestEntry => {

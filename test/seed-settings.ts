@@ -5,9 +5,17 @@
 import { formatMinuteOfDay, minutesPerDay } from '../src/model/time/maintenance-window.ts';
 import type { SeededRandom, RandomStream } from '../sim/runtime/random.ts';
 import { randomAlertName } from '../sim/swarm/fault-draws.ts';
-import { addBackupServer, addNameServers, addStorageServer, drawClientWork } from './seed-servers.ts';
+import {
+  addBackupServer,
+  addNameServers,
+  addNasConsumers,
+  addStorageServer,
+  breakServerUpgrades,
+  drawClientWork,
+  patchStorageGuest,
+} from './seed-servers.ts';
 import type { SeedWorld } from './seed-world.ts';
-import type { UnifiDeviceSpec, GuestSpec, OsSpec, MachineSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
+import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
 
 interface Setting {
   /** The probability that a suitable world gets this setting. */
@@ -170,7 +178,7 @@ const settings: Readonly<Record<string, Setting>> = {
   machines: {
     chance: 0.3,
     set: (drawn, stream) => {
-      const machines = { '192.0.2.5': drawNas(stream), '192.0.2.6': { name: 'media', ...drawOperatingSystem(stream) } };
+      const machines = { '192.0.2.5': { name: 'nas', ...drawNas(stream) }, '192.0.2.6': { name: 'media', ...drawOperatingSystem(stream) } };
       return withConfig(
         { ...drawn, world: { ...drawn.world, machines } },
         { machines: { nas: { kind: 'omv', host: '192.0.2.5', wave: stream.int(2) }, media: { kind: 'linux', host: '192.0.2.6' } } },
@@ -401,6 +409,38 @@ const settings: Readonly<Record<string, Setting>> = {
       );
     },
   },
+  'a NAS guest': { chance: 0.25, set: (drawn, stream) => patchStorageGuest(drawn, stream, drawNas(stream)) },
+  'guests with disks on the NAS': {
+    chance: 0.25,
+    suits: ({ world }) => world.machines?.['192.0.2.5'] !== undefined,
+    set: (drawn, stream) => addNasConsumers(drawn, stream, '192.0.2.5'),
+  },
+  'servers with a snapshot': { chance: 0.3, set: breakServerUpgrades },
+  'unchecked storage systems': {
+    chance: 0.3,
+    suits: (drawn) => listRedundantStorage(drawn).length > 0,
+    // A system that the nodes do not use must not turn off the checks of the one that they do.
+    set: (drawn, stream) => withConfig(drawn, { unchecked_storage: [stream.pick([...listRedundantStorage(drawn), 'drbd', 'multipath'])] }),
+  },
+  checks: {
+    chance: 0.12,
+    set: (drawn, stream) =>
+      withMachineEntries(drawn, (os) =>
+        os.services?.includes('nginx.service') === true ? { checks: [stream.pick(['tcp://:80', 'http://:80/'])] } : {},
+      ),
+  },
+  'hold files on machines': {
+    chance: 0.1,
+    set: (drawn, stream) => {
+      const path = '/srv/do-not-patch';
+      const hold = <Os extends OsSpec>(os: Os): Os => (stream.chance(0.4) ? { ...os, files: { ...os.files, [path]: 'busy\n' } } : os);
+      const listed = withMachineEntries(drawn, () => ({ hold_paths: [path] }));
+      if (listed === drawn) return drawn;
+      const held = withGuests(listed, (guest) => (guest.inside === undefined ? guest : { ...guest, inside: hold(guest.inside) }));
+      const machines = Object.entries(held.world.machines ?? {}).map(([address, machine]) => [address, hold(machine)] as const);
+      return { ...held, world: { ...held.world, machines: Object.fromEntries(machines) } };
+    },
+  },
 };
 
 /** Applies the optional settings that this seed selects to the world. */
@@ -449,6 +489,28 @@ function withConfig(drawn: SeedWorld, keys: Readonly<Record<string, unknown>>): 
   return { ...drawn, config: { ...drawn.config, ...keys } };
 }
 
+function listRedundantStorage({ world }: SeedWorld): readonly string[] {
+  return [...new Set(Object.values(world.nodes).flatMap(({ redundantStorage = [] }) => redundantStorage))];
+}
+
+/** Adds keys to each entry of `guests.patch` and `machines` that has an operating system. Without any entries, it returns `drawn`. */
+function withMachineEntries(drawn: SeedWorld, getKeys: (os: OsSpec) => object): SeedWorld {
+  const { world, config } = drawn;
+  const extend = (entry: object, os: OsSpec | undefined): object => (os === undefined ? entry : { ...entry, ...getKeys(os) });
+  const patch = Object.entries(getPatchedGuests(config)).map(
+    ([vmid, entry]) => [vmid, extend(entry, world.guests?.[Number(vmid)]?.inside)] as const,
+  );
+  const machines = Object.entries((config['machines'] ?? {}) as Readonly<Record<string, { vmid?: number; host?: string }>>).map(
+    ([name, entry]) =>
+      [name, extend(entry, entry.vmid === undefined ? world.machines?.[entry.host ?? ''] : world.guests?.[entry.vmid]?.inside)] as const,
+  );
+  if (patch.length + machines.length === 0) return drawn;
+  return withConfig(drawn, {
+    ...(patch.length === 0 ? {} : { guests: { ...(config['guests'] as object), patch: Object.fromEntries(patch) } }),
+    ...(machines.length === 0 ? {} : { machines: Object.fromEntries(machines) }),
+  });
+}
+
 function getLimits({ config }: SeedWorld): object {
   return config['limits'] as object;
 }
@@ -473,13 +535,12 @@ function drawOperatingSystem(stream: RandomStream): OsSpec {
   };
 }
 
-function drawNas(stream: RandomStream): MachineSpec {
+function drawNas(stream: RandomStream): OsSpec {
   const all = [
     { name: 'openmediavault', from: '8.5.6-1', to: '8.5.7-1' },
     { name: 'linux-image-6.12.57+deb13-amd64', to: '6.12.57-1' },
   ];
   return {
-    name: 'nas',
     product: 'omv',
     pending: all.filter(() => stream.chance(0.7)),
     services: ['smbd.service'],

@@ -24,6 +24,8 @@ export type OperatorAction =
   | { readonly kind: 'undrains'; readonly node: string; readonly ids?: readonly string[] | undefined }
   /** The operator starts or resumes the run with `--accept` for each of these ids. */
   | { readonly kind: 'accepts'; readonly ids: readonly string[] }
+  /** The operator starts or resumes the run with `--now`. */
+  | { readonly kind: 'ignores-windows' }
   /** proxroll reads the new configuration at its next start. */
   | { readonly kind: 'edits-config'; readonly config: Readonly<Record<string, unknown>> }
   /** The operator starts a second proxroll on another node. */

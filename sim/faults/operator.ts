@@ -97,6 +97,10 @@ export const operatorFaults = {
     effect: { kind: 'puts-into-maintenance', node },
     inject: ({ world }) => world.ha.queueCommand({ kind: 'maintenance', node, on: true, atMs: world.timers.now() }),
   }),
+  endsMaintenance: (node: string): Fault => ({
+    title: `a person ends the HA maintenance of ${node}`,
+    inject: ({ world }) => world.ha.queueCommand({ kind: 'maintenance', node, on: false, atMs: world.timers.now() }),
+  }),
   setsCrs: (crs: string): Fault => ({
     title: `a person sets crs to ${crs}`,
     operatorAction: 'sets-crs',
@@ -154,7 +158,9 @@ export const operatorFaultSyntax = [
     operatorFaults.acts({ kind: 'undrains', node: fields.node, ids: fields.findings }),
   ),
   defineFaultSyntax(
-    { person: z.enum(['lets-timer-start', 'pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates']) },
+    {
+      person: z.enum(['lets-timer-start', 'pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates', 'ignores-windows']),
+    },
     ({ person }) => operatorFaults.acts({ kind: person }),
   ),
 ];
@@ -171,6 +177,8 @@ function describeOperatorAction(action: OperatorAction): string {
       return 'a person: proxroll resume';
     case 'accepts':
       return `a person accepts ${action.ids.join(', ')}`;
+    case 'ignores-windows':
+      return 'a person starts or resumes with --now';
     case 'undrains':
       return `a person: proxroll undrain ${[action.node, ...(action.ids ?? [])].join(' --accept ')}`;
     case 'lets-timer-start':

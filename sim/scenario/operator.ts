@@ -1,29 +1,53 @@
 /** A simulated operator, who reads why a run paused and follows the advice before resuming it. */
-import { injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
+import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import { releaseFaults } from '../faults/release.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { getNewestKernel } from '../hosts/node.ts';
 import type { OperatorDecision, ScenarioEnding } from './runner-types.ts';
+import { editConfigDuringPause, type PauseEdit } from './pause-edits.ts';
+import { isToldToWaitForWindow } from './window-wait.ts';
 import type { World } from '../world/world.ts';
 import { nodeDownCauses } from '../guests/stop-causes.ts';
 
 /** proxroll's configuration, in the form of its configuration file. */
 type RawConfig = Readonly<Record<string, unknown>>;
 
+/** What an operator chooses where a pause offers several ways forward, and what they do unasked. */
+export interface OperatorHabits {
+  /** Answers a changed plan with a cancellation and a new run, even where `moved_packages: go-on` would do. */
+  readonly startsOver?: boolean;
+  /** Answers a changed plan with `resume --accept` if the pause offers it. This takes precedence over `startsOver`. */
+  readonly acceptsPlans?: boolean;
+  /** Answers a closed maintenance window with `resume --now`. */
+  readonly resumesNow?: boolean;
+  /** Edits the configuration during the first pause. */
+  readonly edits?: PauseEdit;
+}
+
 /**
  * Creates an operator whose configuration edits accumulate across pauses.
  *
  * @param config The initial configuration.
- * @param startsOver Whether the operator prefers a new run to `moved_packages: go-on` when a pause offers both.
  */
 export function createSimOperator(
   config: RawConfig,
-  startsOver = false,
+  { startsOver = false, acceptsPlans = false, resumesNow = false, edits }: OperatorHabits = {},
 ): (context: FaultContext, ending: ScenarioEnding) => OperatorDecision {
   let written = config;
+  let pendingEdit = edits;
   return (context, ending) => {
     const code = 'code' in ending ? ending.code : undefined;
+    if (pendingEdit !== undefined && ending.kind === 'paused') {
+      written = editConfigDuringPause(pendingEdit, written, context);
+      pendingEdit = undefined;
+      injectFault(context, operatorFaults.acts({ kind: 'edits-config', config: written }));
+    }
+    const planId = acceptsPlans && code === 'plan.moved' ? findOfferedPlanId(ending) : undefined;
+    if (planId !== undefined) {
+      followPauseAdvice(context, ending);
+      return { kind: 'accepts', ids: [planId] };
+    }
     const mayGoOn =
       !startsOver && written['moved_packages'] !== 'go-on' && 'advice' in ending && ending.advice?.includes('moved_packages') === true;
     if (code === 'plan.moved' && !mayGoOn) {
@@ -34,8 +58,13 @@ export function createSimOperator(
     const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
-    return 'resume';
+    return resumesNow && isToldToWaitForWindow(ending) ? { kind: 'ignores-windows' } : 'resume';
   };
+}
+
+/** The id is copied from the advice, so that advice which does not work is noticed. */
+function findOfferedPlanId(ending: ScenarioEnding): string | undefined {
+  return 'advice' in ending ? /resume --accept (plan\/[^\s;]+)/.exec(ending.advice ?? '')?.[1] : undefined;
 }
 
 /** Removes the policies of guests that no longer exist, or returns `undefined` if there are none. */

@@ -21,9 +21,9 @@ export async function prepareRunTrigger(
   processContext: AgentProcessContext,
   log: (line: string) => void,
 ): Promise<RunTrigger> {
-  const { accept, drain, isStartedByTimer } = processContext;
+  const { accept, drain, ignoreWindows, isStartedByTimer } = processContext;
   const trigger: RunTrigger = isStartedByTimer === true ? { kind: 'timer' } : await approveAndChooseTrigger(site, processContext, log);
-  return trigger.kind === 'operator' ? { ...trigger, ...omitUndefined({ accept, drain }) } : trigger;
+  return trigger.kind === 'operator' ? { ...trigger, ...omitUndefined({ accept, drain, ignoreWindows }) } : trigger;
 }
 
 async function approveAndChooseTrigger(

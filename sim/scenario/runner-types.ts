@@ -1,6 +1,6 @@
 /** The options and outcomes of the scenario runner. */
 import type { RunEvent } from '../../src/model/run/event.ts';
-import type { FaultContext } from '../faults/fault.ts';
+import type { FaultContext, OperatorAction } from '../faults/fault.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
 
@@ -41,8 +41,8 @@ export interface ScenarioRunOptions {
   readonly settleMs?: number;
 }
 
-/** `start-over` cancels the run and starts a new one. */
-export type OperatorDecision = 'resume' | 'start-over';
+/** `start-over` cancels the run and starts a new one. An action resumes the run with an option. */
+export type OperatorDecision = 'resume' | 'start-over' | Extract<OperatorAction, { kind: 'accepts' | 'ignores-windows' }>;
 
 export interface ResumePolicy {
   readonly afterMs: number;

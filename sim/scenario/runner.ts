@@ -49,6 +49,8 @@ export interface AgentProcessContext {
   readonly isStartedByTimer?: boolean;
   /** The ids that the operator passes with `--accept`. */
   readonly accept?: readonly string[];
+  /** Set if the operator passes `--now`. */
+  readonly ignoreWindows?: true;
   /** Called with each plan that is approved for the timer, or that an operator confirms for their own run. */
   readonly onApproval?: (plan: Plan) => void;
   /** Logs a line that belongs to no run, such as the reason why none was started. */
@@ -125,6 +127,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   let { config } = scenario;
   /** Like the options of a real run, these ids are passed to every later process. */
   let accept: readonly string[] | undefined;
+  /** `--now` is passed only until a run has begun or resumed with it, because the run itself must remember it. */
+  let ignoreWindows: true | undefined;
   /** The outcome of the last process, while the scenario still has an operator action to come. */
   let waiting: ScenarioEnding | undefined;
   const earlierEndings: ScenarioEnding[] = [];
@@ -182,7 +186,9 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         start();
         return;
       case 'accepts':
-        accept = action.ids;
+      case 'ignores-windows':
+        if (action.kind === 'accepts') accept = action.ids;
+        else ignoreWindows = true;
         // At the start of a scenario, the first process is about to be started anyway.
         if (agent.starts > 0) person({ kind: 'resumes' });
         return;
@@ -221,7 +227,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         onEvent,
         onApproval,
         isStartedByTimer: isTimerNext,
-        ...omitUndefined({ approved, trigger, accept, drain }),
+        ...omitUndefined({ approved, trigger, accept, drain, ignoreWindows }),
       };
       isTimerNext = false;
       const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
@@ -235,7 +241,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     isOver: (ending) => {
       const policy = options.resumePolicy;
       if (policy !== undefined && ending.kind === 'abandoned' && isStartingOver) {
-        [isStartingOver, cancellation, hasGivenUp] = [false, undefined, false];
+        [isStartingOver, cancellation, hasGivenUp, accept] = [false, undefined, false, undefined];
         earlierEndings.push(ending);
         startAgain(policy, ending);
         return false;
@@ -296,10 +302,12 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (!agent.alive && (drainedNode === undefined || delayed.size === 0 || cancellation !== undefined)) {
         // Only the operator's own attempts count, because a fault may also restart the service.
         if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
-        if (policy.repair?.(context, ending) === 'start-over' && cancellation === undefined) isStartingOver = true;
+        const decision = policy.repair?.(context, ending);
+        if (decision === 'start-over' && cancellation === undefined) isStartingOver = true;
         if (lateFailure === 'pending') lateFailure = 'repaired';
         if ((isStartingOver || cancellation !== undefined) && hasUnfinishedRun())
           injectFault(context, operatorFaults.acts({ kind: 'abandons' }));
+        else if (typeof decision === 'object' && cancellation === undefined) injectFault(context, operatorFaults.acts(decision));
         else if (drainedNode === undefined) agent.start();
         else injectFault(context, operatorFaults.acts({ kind: 'undrains', node: drainedNode, ids: differences }));
       }
@@ -362,6 +370,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     void journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now() + agent.clockAheadMs, by, event });
   const onEvent = (event: RunEvent, line: string): void => {
     print('agent', line);
+    if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
     if (event.type === 'run.paused' && event.code === 'node.drained' && scenario.drain !== undefined)
       handovers.push(captureHandover(world, scenario.drain, journal.length));
     recordEvent(scenario.ownNode, event);

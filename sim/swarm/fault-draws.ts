@@ -189,6 +189,21 @@ const eventFaultDraws: Readonly<Record<string, FaultDraw>> = {
     );
     return guests.length === 0 ? [] : immediately(operatorFaults.stopsGuest(stream.pick(guests).vmid));
   },
+  'manual shutdown': (context, stream) => {
+    const node = pickNode(context, stream);
+    // The node is off for long enough that its slowest guest has shut down.
+    const offMs = 600_000 + pickDurationMs(stream, 20);
+    return context.world.node(node).alive ? temporarily(operatorFaults.stopsNode(node), powerOnFault(node), offMs) : [];
+  },
+  'manual maintenance': (context, stream) => {
+    const { ha, nodes } = context.world;
+    const node = pickNode(context, stream);
+    // During a release upgrade, the HA manager would move the guests to an older release whatever the run does.
+    const hasOneRelease = new Set(nodes.map(({ pve }) => pve)).size === 1;
+    if (!ha.used || !hasOneRelease || ha.nodes.get(node)?.requested === true) return [];
+    // This outlasts the run's wait for a blocker to clear, but ends before the final state of the world is checked.
+    return temporarily(operatorFaults.putsIntoMaintenance(node), operatorFaults.endsMaintenance(node), pickDurationMs(stream, 4));
+  },
   'lists refreshed': (context, stream) => {
     const node = pickNode(context, stream);
     // Updates that appear after a node's upgrade belong to the next run.

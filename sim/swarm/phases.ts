@@ -37,7 +37,8 @@ export function buildSwarmPhases(
   let hasHealed = false;
   let isWaitingForWindow = false;
   const getWindowWaitMs: NonNullable<ResumePolicy['getWindowWaitMs']> = (context, ending) => {
-    const waitMs = swarm.timer === true ? windowWait(context, ending) : undefined;
+    const waitMs =
+      swarm.timer === true && !(swarm.resumesNow === true && ending.kind === 'paused') ? windowWait(context, ending) : undefined;
     isWaitingForWindow = waitMs !== undefined;
     return waitMs;
   };
@@ -60,7 +61,7 @@ export function buildSwarmPhases(
       afterMs: checkIntervalMs,
       times: maxChecks,
       gracePeriodMs: chaosPhaseMs,
-      repair: createSimOperator(config, swarm.startsOver),
+      repair: createSimOperator(config, swarm),
       getWindowWaitMs,
     },
     settleMs,

@@ -5,6 +5,8 @@
 import { z } from 'zod';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
+import type { OperatorHabits } from '../scenario/operator.ts';
+import { pauseEdits } from '../scenario/pause-edits.ts';
 import { agentFaults } from '../faults/agent.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import { restoreOriginalFile } from '../faults/node.ts';
@@ -13,7 +15,7 @@ import type { ShellCall, ShellHooks, ShellHookVerdict } from '../runtime/shell.t
 import { drawEventFaults, eventFaultsSchema, formatEventFaults, type EventFaults } from './event-faults.ts';
 import { allFaultKinds, basicFaultKinds, independentFaultKinds, injectRandomFault, pickDurationMs } from './fault-draws.ts';
 
-export interface FaultSwarm {
+export interface FaultSwarm extends OperatorHabits {
   readonly kinds: readonly string[];
   /** The mean time between two faults. */
   readonly everyMs: number;
@@ -25,8 +27,6 @@ export interface FaultSwarm {
   readonly after?: EventFaults;
   /** If true, the operator leaves a run that waits for the next window to the timer. */
   readonly timer?: boolean;
-  /** If true, the operator answers a changed plan with a cancellation and a new run, even where `moved_packages: go-on` would do. */
-  readonly startsOver?: boolean;
 }
 
 /** An absence ends on the same day or a week later. */
@@ -41,6 +41,8 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   const absence = random.stream('swarm absence');
   // A run with frequent faults often gets nowhere until they heal, so half of the seeds leave it to the faults that follow its events.
   const isCalm = random.stream('swarm calm').chance(0.5);
+  const editing = random.stream('swarm edits');
+  const edits = editing.chance(0.1) ? editing.pick(['node-hook', 'guest-hook'] as const) : undefined;
   return {
     ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
     kinds: [...first, ...later].sort(),
@@ -49,6 +51,10 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
     after: drawEventFaults(random),
     timer: true,
     startsOver: random.stream('swarm starts over').chance(0.5),
+    // An edit often changes the plan, so an operator who edits accepts more often.
+    ...(random.stream('swarm acceptance').chance(edits === undefined ? 0.15 : 0.6) ? { acceptsPlans: true } : {}),
+    ...(random.stream('swarm resumes now').chance(0.1) ? { resumesNow: true } : {}),
+    ...omitUndefined({ edits }),
   };
 }
 
@@ -67,22 +73,26 @@ export const faultSwarmSchema = z
     after: eventFaultsSchema.optional(),
     timer: z.boolean().optional(),
     'starts-over': z.boolean().optional(),
+    'accepts-plans': z.boolean().optional(),
+    'resumes-now': z.boolean().optional(),
+    edits: z.enum(pauseEdits).optional(),
   })
   .transform((fields): FaultSwarm => ({
     kinds: fields.kinds,
     everyMs: fields.every,
     callChance: fields['calls-fail'],
     ...omitUndefined({ absenceMs: fields.absence, after: fields.after, timer: fields.timer, startsOver: fields['starts-over'] }),
+    ...omitUndefined({ acceptsPlans: fields['accepts-plans'], resumesNow: fields['resumes-now'], edits: fields.edits }),
   }));
 
 export function serializeFaultSwarm(swarm: FaultSwarm): z.input<typeof faultSwarmSchema> {
-  const { kinds: names, everyMs, callChance, absenceMs, after, timer, startsOver } = swarm;
+  const { kinds: names, everyMs, callChance, absenceMs, after, timer, startsOver, acceptsPlans, resumesNow, edits } = swarm;
   return {
     kinds: [...names],
     every: `${everyMs}ms`,
     'calls-fail': callChance,
     ...(absenceMs === undefined ? {} : { absence: `${absenceMs}ms` }),
-    ...omitUndefined({ after, timer, 'starts-over': startsOver }),
+    ...omitUndefined({ after, timer, 'starts-over': startsOver, 'accepts-plans': acceptsPlans, 'resumes-now': resumesNow, edits }),
   };
 }
 
