@@ -71,6 +71,8 @@ export interface NameServerLocation {
   readonly vmid?: number;
   /** If `vmid` is missing, the guests that have been down whenever the address was looked up. The server may be one of them. */
   readonly stoppedVmids?: readonly number[];
+  /** If `vmid` is missing, when the address was first looked up. */
+  readonly missingSinceMs?: number;
 }
 
 export type ClusterMembership =

@@ -9,13 +9,14 @@ import {
 } from '../../../gates/dependencies.ts';
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks } from './backup-servers.ts';
+import { listHaServices } from './ha-settled.ts';
 import { isGuestUp } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
@@ -102,16 +103,19 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const { snapshot: cluster } = await refreshClusterState(context);
   const dependencies: QueryResult<MachineDependency>[] = [];
   const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, config);
-  // The step has no effect on a guest that is already leaving, or that the return step has to bring back.
-  const affected = guests.filter(({ vmid, ha }) =>
-    step.kind === 'maintenance-on'
-      ? !/^(migrate|relocate)$/.test(ha?.crmState ?? '')
-      : !context.state().loans.some((change) => change.kind === 'ha-moved' && change.vmid === vmid),
-  );
+  const affected = guests.filter((guest) => !isMovedRegardlessOfStep(guest, step, cluster, context));
   const circumstances = { together: affected.map(({ vmid }) => vmid), starting: listVmidsStartedBeforeStep(step, context) };
   for (const guest of affected)
     dependencies.push(...(await readGuestDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
   return dependencies;
+}
+
+/** A maintenance step has no effect on a guest that is already leaving, or that the return step has to bring back. */
+function isMovedRegardlessOfStep(guest: GuestFacts, { kind, node }: Step, cluster: ClusterState, context: RunContext): boolean {
+  const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
+  if (kind === 'maintenance-on') return service?.target !== undefined;
+  const failsBack = service?.maintenanceNode === node && service.failback !== false;
+  return !failsBack && context.state().loans.some((change) => change.kind === 'ha-moved' && change.vmid === guest.vmid);
 }
 
 /** If the end of a node's HA maintenance has to wait, the node's turn first tries once to start the guests that were stopped on it. */

@@ -56,7 +56,9 @@ export async function readNameServerDependencies(
   context: RunContext,
 ): Promise<readonly QueryResult<MachineDependency>[]> {
   const cached = context.getClusterState().nameServers;
-  const isOutdated = cached !== undefined && (!cached.known || cached.value.some(({ stoppedVmids }) => stoppedVmids?.includes(vmid)));
+  const isOutdated =
+    cached !== undefined &&
+    (!cached.known || cached.value.some((server) => server.vmid === undefined && mayBeServer(vmid, server, context)));
   const servers = isOutdated ? (await context.refreshClusterState()).nameServers : cached;
   if (servers === undefined) return [];
   if (!servers.known) return [unknownValue(`cannot determine which guests are name servers: ${servers.why}`)];
@@ -67,20 +69,37 @@ export async function readNameServerDependencies(
   return [knownValue({ kind: 'name-server', ...omitUndefined({ outage: findNameServerBlocker(observed) }) })];
 }
 
+/** A guest may be reported as running for this long after it has stopped. */
+const statusDelayMs = 30_000;
+
+/** A server that was not found may be any guest that was down at the time, including one that the run had only just stopped. */
+function mayBeServer(vmid: number, server: NameServerLocation, context: RunContext): boolean {
+  const { stoppedVmids = [], missingSinceMs } = server;
+  if (missingSinceMs === undefined) return server.vmid === vmid;
+  return (
+    stoppedVmids.includes(vmid) ||
+    listMovesOfGuest(context.state(), vmid).some(
+      ({ startedAtMs, endedAtMs = Number.POSITIVE_INFINITY }) =>
+        startedAtMs <= missingSinceMs && endedAtMs >= missingSinceMs - statusDelayMs,
+    )
+  );
+}
+
 /** If several guests may be the server, the first of these activities counts. */
 const activitiesByPrecedence: readonly NameServerActivity[] = ['moving', 'awaiting-start', 'stopping', 'restarted', 'stranded'];
 
 async function observeServer(
-  { address, vmid, stoppedVmids = [] }: NameServerLocation,
+  server: NameServerLocation,
   interrupted: readonly number[],
   cluster: ClusterState,
   circumstances: InterruptionCircumstances,
   context: RunContext,
 ): Promise<OtherNameServer> {
+  const { address } = server;
   const { ports } = context.runtime;
   const answers = await isDnsServerResponding(address, 'udp', ports);
   const activities = valueOrDefault(cluster.guests, [])
-    .filter((guest) => (guest.vmid === vmid || stoppedVmids.includes(guest.vmid)) && !interrupted.includes(guest.vmid))
+    .filter((guest) => mayBeServer(guest.vmid, server, context) && !interrupted.includes(guest.vmid))
     .map((guest) => getActivity(guest, cluster, circumstances, context));
   const activity = activitiesByPrecedence.find((candidate) => activities.includes(candidate)) ?? 'none';
   const { silentSinceMs } = getWatch(context);

@@ -23,7 +23,7 @@ export async function locateNameServers(
   addresses: QueryResult<readonly string[]>,
   view: Pick<GuestAndHaState, 'guests' | 'macs'>,
   local: HostShell,
-  ports: Pick<Ports, 'net'>,
+  ports: Pick<Ports, 'net' | 'clock'>,
   previous: ClusterState['nameServers'],
 ): Promise<Pick<ClusterState, 'nameServers'>> {
   const unique = [...new Set(valueOrDefault(addresses, []))];
@@ -36,7 +36,8 @@ export async function locateNameServers(
       const vmid = view.macs.get(neighbours.get(address) ?? '') ?? earlier?.vmid;
       if (vmid !== undefined) return { address, vmid };
       const stopped = guests.filter(mayBeDown).map((guest) => guest.vmid);
-      return { address, stoppedVmids: stopped.filter((one) => earlier?.stoppedVmids?.includes(one) ?? true) };
+      const stoppedVmids = stopped.filter((one) => earlier?.stoppedVmids?.includes(one) ?? true);
+      return { address, stoppedVmids, missingSinceMs: earlier?.missingSinceMs ?? ports.clock.now() };
     });
   };
   const { guests } = view;

@@ -8,7 +8,7 @@ import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance } from '../../../gates/name-servers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -25,6 +25,7 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
   const { node } = step;
   const { config } = context.runtime;
   if (context.getClusterState().nameServers === undefined) return;
+  await waitForEarlierMoveToEnd(node, context);
   const { snapshot: cluster } = await refreshClusterState(context);
   const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
   if (atRisk.length === 0 || atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
@@ -48,6 +49,23 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
     what: `the HA manager did not move it to ${target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
     next: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
   });
+}
+
+/** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
+async function waitForEarlierMoveToEnd(node: string, context: RunContext): Promise<void> {
+  const vmids = context.state().loans.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
+  if (vmids.length === 0) return;
+  const poll = async (): Promise<PollResult<undefined>> => {
+    const { guests } = await refreshClusterState(context);
+    const pending = guests.find(
+      (guest) => vmids.includes(guest.vmid) && guest.node === node && !(isKnownToBeRunning(guest) && guest.ha?.crmState === 'started'),
+    );
+    return pending === undefined
+      ? { value: undefined }
+      : { waitingFor: `the HA manager to move or start ${formatGuestTitle(pending)}`, onTimeout: () => undefined };
+  };
+  await waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context);
+  await context.refreshClusterState();
 }
 
 function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
