@@ -28,7 +28,7 @@ export function checkDnsStaysAvailable(history: RunHistory): string | undefined 
       if (!wasMoved && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index)) stopped.set(event.vmid, event.node);
     }
     const areAllOut = servers.every(({ vmid, inside }) => stopped.has(vmid) || upgrading.has(inside?.name ?? ''));
-    if (areAllOut && !mustStopTogether(servers, stopped, history))
+    if (areAllOut && !mustStopTogether(servers, stopped, history) && !areStoppedForPatchedServer(servers, upgrading, history))
       return `the DNS servers ${servers.map(({ title }) => title).join(' and ')} were out of service at the same time`;
   }
   return undefined;
@@ -43,6 +43,17 @@ function mustStopTogether(servers: readonly SimGuest[], stopped: ReadonlyMap<num
   if (!servers.every(({ vmid }) => stopped.has(vmid) && ['shutdown', 'leave'].includes(readGuestPolicy(vmid, history)))) return false;
   const [first = [], ...others] = servers.map((guest) => [stopped.get(guest.vmid), ...listStorageHosts(guest, history)]);
   return first.some((machine) => others.every((machines) => machines.includes(machine)));
+}
+
+/** A DNS server that also has the disks of all the others can only be patched while they are shut down. */
+function areStoppedForPatchedServer(servers: readonly SimGuest[], upgrading: ReadonlySet<string>, history: RunHistory): boolean {
+  const mustStopFor = (guest: SimGuest, provider: SimGuest) =>
+    readGuestPolicy(guest.vmid, history) === 'shutdown' &&
+    history.world.storages.all.some(({ id, servedBy }) => servedBy === provider.vmid && guest.disks.some(({ storage }) => storage === id));
+  return servers.some(
+    (provider) =>
+      upgrading.has(provider.inside?.name ?? '') && servers.every((guest) => guest === provider || mustStopFor(guest, provider)),
+  );
 }
 
 /** Lists the nodes and other machines whose restart takes the guest's disks away. */
