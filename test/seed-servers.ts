@@ -90,6 +90,7 @@ export function breakServerUpgrades(drawn: SeedWorld, stream: RandomStream): See
       const damage = stream.pick<OsSpec>([
         { failing: pending.slice(0, 1).map((update) => update.name) },
         { losesServices: services.slice(-1) },
+        { hangsOnceUpgraded: true },
         {},
       ]);
       const machines = { ...getSection(current.config, 'machines'), [name]: { ...entry, snapshot: stream.pick([true, true, 'keep']) } };

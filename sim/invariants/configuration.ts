@@ -2,7 +2,7 @@
  * Reads the configuration as the manual describes it. The product's own functions are not used, because a fault in them would change the run
  * and its judge in the same way.
  */
-import { getSimGuestTags, type RunHistory } from './history.ts';
+import { getConfigAt, getSimGuestTags, type RunHistory } from './history.ts';
 
 type ConfiguredWorld = Pick<RunHistory, 'world' | 'config'>;
 
@@ -11,6 +11,11 @@ export function readGuestPolicy(vmid: number, { world, config: { guests } }: Con
   const tags = getSimGuestTags(vmid, world);
   const [byTag, conflicting] = new Set(Object.entries(guests.by_tag).flatMap(([tag, policy]) => (tags.includes(tag) ? [policy] : [])));
   return guests.by_vmid[vmid] ?? (conflicting === undefined ? byTag : 'block') ?? guests.default;
+}
+
+/** Returns the policy that was in effect at the event with this index. */
+export function readGuestPolicyAt(vmid: number, index: number, history: RunHistory): string {
+  return readGuestPolicy(vmid, { world: history.world, config: getConfigAt(history, history.facts[index]?.atMs ?? 0) });
 }
 
 /** An entry selects a guest only if the name matches too, because VMIDs are reused. */

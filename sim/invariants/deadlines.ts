@@ -32,6 +32,12 @@ function getStartupDelaysMs({ guests, spec, ceph, beganMs, log }: RunHistory['wo
   return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + resyncMs + ceph.rebalancesUntilMs - beganMs);
 }
 
+/** Each wait for an alert has a limit of its own, also if the alert begins to fire after the step has started. */
+function countAlertWaits(journal: RunHistory['journal'], fromMs: number, toMs: number): number {
+  const isAlertWait = (what: string): boolean => /^waiting up to .* (firing|Alertmanager)/.test(what);
+  return journal.filter(({ atMs, event }) => atMs >= fromMs && atMs <= toMs && event.type === 'warned' && isAlertWait(event.what)).length;
+}
+
 function findOverlongStep({ facts, journal, config, endMs, stuck, processes, world }: RunHistory): string | undefined {
   const steps = new Map<StepId, Step>();
   const open = new Map<StepId, number>();
@@ -44,6 +50,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
     const allowedMs =
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +
+      countAlertWaits(journal, sinceMs, atMs) * config.deadlines.drain * 60_000 +
       (['rejoin', 'restart-ceph', 'start-osds'].includes(planned.kind) ? getStartupDelaysMs(world, rejoins) : 0);
     return atMs - sinceMs > allowedMs
       ? `${step} took ${formatDuration(atMs - sinceMs)}, but the limit is ${formatDuration(allowedMs)}`

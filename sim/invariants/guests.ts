@@ -3,21 +3,23 @@ import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
-import { isListedForPatching, readGuestPolicy } from './configuration.ts';
+import { isListedForPatching, readGuestPolicy, readGuestPolicyAt } from './configuration.ts';
 
 /** These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`. */
 const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator'];
 
-export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHistory): string | undefined {
-  const isAllowedBy = (vmid: number, ...policies: readonly string[]): boolean =>
-    policies.includes(readGuestPolicy(vmid, { world, config }));
+export function checkGuestsKeptRunning(history: RunHistory): string | undefined {
+  const { facts, journal, world, config } = history;
+  const isAllowedBy = (vmid: number, index: number, ...policies: readonly string[]): boolean =>
+    policies.includes(readGuestPolicyAt(vmid, index, history));
   const isNamed = (vmid: number): boolean => isListedForPatching(vmid, { world, config });
   const lateArrivals = new Set<number>();
   return (
     findFirstViolation(facts, 'node.asked-to-reboot', ({ node, guests }, index) => {
       const present = guests.filter(
         (vmid) =>
-          !isAllowedBy(vmid, 'leave') && !happenedJustBefore(facts, index, raceWindowMs, (event) => isGuestArrival(event, vmid, node)),
+          !isAllowedBy(vmid, index, 'leave') &&
+          !happenedJustBefore(facts, index, raceWindowMs, (event) => isGuestArrival(event, vmid, node)),
       );
       for (const vmid of guests) if (!present.includes(vmid)) lateArrivals.add(vmid);
       return present.length > 0 && !wasShutDownByOperator(facts, node, index)
@@ -27,11 +29,11 @@ export function checkGuestsKeptRunning({ facts, journal, world, config }: RunHis
     findFirstViolation(facts, 'guest.stopped', ({ vmid, title, node, cause, why }, index) => {
       if (
         excusedCauses.includes(cause) ||
-        (isAllowedBy(vmid, 'shutdown', 'restart') && cause === 'shutdown') ||
+        (isAllowedBy(vmid, index, 'shutdown', 'restart') && cause === 'shutdown') ||
         wasShutDownByOperator(facts, node, index)
       )
         return undefined;
-      if (isAllowedBy(vmid, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
+      if (isAllowedBy(vmid, index, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
       if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;
       const wentBack = isNamed(vmid) && cause === 'rollback';
       if (wentBack && (ignoresShutdown(world.guest(vmid)) || wasRestartedBeforeRollback(vmid, node, facts.slice(0, index), journal)))

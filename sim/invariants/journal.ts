@@ -185,7 +185,7 @@ function listClosedDatastores({ serving }: SimNode): readonly string[] {
  * should be running is checked separately.
  */
 function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, reported: readonly string[]): boolean {
-  const isDown = guests.all.some(({ inside, up }) => inside?.name === name && !up);
+  const isDown = guests.all.some(({ inside, up, hangs }) => inside?.name === name && (!up || hangs));
   return (
     isDown && reported.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
   );

@@ -7,7 +7,7 @@ import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOpera
 import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
-import { readGuestPolicy } from './configuration.ts';
+import { readGuestPolicyAt } from './configuration.ts';
 import { describeCommand, findNodeInTurn, findStepBegunWhile, listDisruptions } from './disruptions.ts';
 
 /** A run cannot notice a change that happens this shortly before its command. */
@@ -149,11 +149,16 @@ function findChangeWithoutLock(history: RunHistory, index: number): string | und
     : `${actor} ran ${step} while ${holder ?? 'nobody'} held the lock`;
 }
 
-export function checkNodesRebootedOnce({ facts }: RunHistory): string | undefined {
+export function checkNodesRebootedOnce({ facts, journal }: RunHistory): string | undefined {
   const seen = new Set<string>();
-  return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }) => {
-    if (seen.has(node)) return `${node} was rebooted a second time`;
-    seen.add(node);
+  // After a cancellation, an operator may start a new run.
+  const countCancellations = (index: number): number =>
+    journal.filter(({ atMs, event }) => event.type === 'run.abandoned' && atMs <= (facts[index]?.atMs ?? 0)).length;
+  return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }, index) => {
+    if (wasShutDownByOperator(facts, node, index)) return undefined;
+    const key = `${node} ${countCancellations(index)}`;
+    if (seen.has(key)) return `${node} was rebooted a second time`;
+    seen.add(key);
     return undefined;
   });
 }
@@ -179,7 +184,8 @@ const disruptivePackages = /^(corosync|lxcfs|pve-cluster|openvswitch-switch|ifup
 export const networkDisruptingPackages = /^(openvswitch-switch|ifupdown2|frr)$/;
 const kernelPackagePattern = /^proxmox-kernel-.*-signed$/;
 
-export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: RunHistory): string | undefined {
+export function checkEvacuatedBeforeUpgrade(history: RunHistory): string | undefined {
+  const { facts, journal, world, config } = history;
   if (world.nodes.length === 1 || config.drain === 'when-rebooting') return undefined;
   const isDisruptive = (name: string, node: string, index: number): boolean =>
     disruptivePackages.test(name) ||
@@ -188,8 +194,8 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
     (kernelPackagePattern.test(name) && config.reboot !== 'never' && isUnpinned(world.findNode(node)));
   const occupied = new Map<string, readonly number[]>();
   // Guests that are shut down for the reboot keep running until then, unless `drain` is `always`.
-  const mayKeepRunning = (vmid: number, name: string): boolean =>
-    config.drain !== 'always' && !networkDisruptingPackages.test(name) && readGuestPolicy(vmid, { world, config }) === 'shutdown';
+  const mayKeepRunning = (vmid: number, name: string, index: number): boolean =>
+    config.drain !== 'always' && !networkDisruptingPackages.test(name) && readGuestPolicyAt(vmid, index, history) === 'shutdown';
   // The run cannot know about a guest that arrived after its last check, or while apt was waiting for its lock.
   const arrivedLate = (vmid: number, node: string, index: number): boolean => {
     const asked = journal
@@ -208,11 +214,11 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
         event.node,
         event.guests.filter((vmid) => {
           if (arrivedLate(vmid, event.node, index)) return false;
-          return readGuestPolicy(vmid, { world, config }) !== 'leave';
+          return readGuestPolicyAt(vmid, index, history) !== 'leave';
         }),
       );
     if (event.type !== 'package.changed' || !isDisruptive(event.name, event.node, index)) continue;
-    const guests = (occupied.get(event.node) ?? []).filter((vmid) => !mayKeepRunning(vmid, event.name));
+    const guests = (occupied.get(event.node) ?? []).filter((vmid) => !mayKeepRunning(vmid, event.name, index));
     if (guests.length > 0) return `${event.name} was upgraded on ${event.node} while guests ${guests.join(', ')} were running there`;
   }
   return undefined;
@@ -252,7 +258,19 @@ export function checkReportedNodesPatched({ facts, journal, world, config }: Run
     if (node === undefined && isDeleted(name, facts)) continue;
     if (node === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
-    if (config.upgrade === 'full' && node.apt.upgradable.length > 0)
+    const reportsNewerUpdates = done.left.some((line) => line.startsWith(`${name}: updates have appeared since its upgrade`));
+    const wasPlanned = ({ name: pending, to }: { readonly name: string; readonly to: string }): boolean =>
+      journal.some(
+        ({ event }) =>
+          event.type === 'steps.planned' &&
+          event.steps.some(
+            (step) =>
+              step.kind === 'upgrade' &&
+              step.node === name &&
+              step.set.changes.some((change) => change.name === pending && change.to === to),
+          ),
+      );
+    if (config.upgrade === 'full' && node.apt.upgradable.some((pending) => !reportsNewerUpdates || wasPlanned(pending)))
       return `${name} is reported as patched, but has ${node.apt.upgradable.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||

@@ -44,6 +44,7 @@ const oddsByOccasion: Readonly<Record<Occasion, Readonly<Record<string, FaultOdd
     'lists refreshed': { share: 0.2, chance: 0.05 },
     'repository moves': { share: 0.1, chance: 0.05 },
     'guest repository moves': { share: 0.3, chance: 0.05 },
+    'manual shutdown': { share: 0.05, chance: 0.05 },
     'manual maintenance': { share: 0.05, chance: 0.05 },
   },
   warning: {

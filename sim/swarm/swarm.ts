@@ -42,7 +42,7 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   // A run with frequent faults often gets nowhere until they heal, so half of the seeds leave it to the faults that follow its events.
   const isCalm = random.stream('swarm calm').chance(0.5);
   const editing = random.stream('swarm edits');
-  const edits = editing.chance(0.1) ? editing.pick(['node-hook', 'guest-hook'] as const) : undefined;
+  const edits = editing.chance(0.1) ? editing.pick(pauseEdits) : undefined;
   return {
     ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
     kinds: [...first, ...later].sort(),
