@@ -97,7 +97,8 @@ export class SimAlertmanager {
     const route = `${method} ${new URL(url).pathname}`;
     if (route === 'GET /api/v2/status') return respond(200, { uptime: formatTime(this.#startedAtMs) });
     if (route === 'GET /api/v2/alerts') return respond(200, this.#listAlertRows());
-    if (route === 'GET /api/v2/silences') return respond(200, this.#listSilenceRows());
+    if (route === 'GET /api/v2/silences')
+      return { ...respond(200, this.#listSilenceRows()), headers: { date: new Date(this.world.timers.now()).toUTCString() } };
     if (route === 'POST /api/v2/silences') return this.#save(JSON.parse(body) as PostedSilence);
     const silence = this.silences.find(({ id }) => route === `DELETE /api/v2/silence/${id}`);
     if (silence === undefined) return { status: 404, headers: {}, body: '' };

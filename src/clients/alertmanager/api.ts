@@ -39,6 +39,9 @@ const errorSchema = z.union([z.string(), z.object({ message: z.string() }).trans
 
 /** Every method throws a `WebServiceError` if it does not get the expected response. */
 export class AlertmanagerClient {
+  /** Alertmanager's own time at its last response, if it stated one. */
+  serverTimeMs: number | undefined;
+
   constructor(
     private readonly server: string,
     private readonly credentials: AuthorizationHeaderCredentials,
@@ -80,7 +83,7 @@ export class AlertmanagerClient {
   async #send(method: 'GET' | 'POST' | 'DELETE', path: string, body?: string): Promise<HttpResponse> {
     const { authorization, trusts } = this.credentials;
     try {
-      return await this.http.send({
+      const response = await this.http.send({
         method,
         url: `${this.server}/api/v2/${path}`,
         headers: omitUndefined({ authorization, 'content-type': body === undefined ? undefined : 'application/json' }),
@@ -89,6 +92,9 @@ export class AlertmanagerClient {
         maxBodyLength: maxResponseLength,
         ...omitUndefined({ body, trusts }),
       });
+      const dateMs = Date.parse(response.headers['date'] ?? '');
+      this.serverTimeMs = Number.isNaN(dateMs) ? undefined : dateMs;
+      return response;
     } catch (error) {
       if (!(error instanceof HttpRequestError) || error.kind === 'dry-run') throw error;
       if (error.kind !== 'certificate') throw new WebServiceError('silent', error.message, suggestedFix);

@@ -211,7 +211,8 @@ async function reconcileSilences(leaseMs: number, extendsExisting: boolean, cont
   const { ending } = getState(context);
   const desired = listSilenceChanges(context).flatMap((change) => (ending.has(getTemporaryChangeId(change)) ? [] : change.silences));
   const { save, expire } = planSilenceChanges(desired, existing, context.state().run);
-  const endsAtMs = context.runtime.ports.clock.now() + leaseMs;
+  // Alertmanager expires a silence by its own clock, and this node's may be wrong.
+  const endsAtMs = (client.serverTimeMs ?? context.runtime.ports.clock.now()) + leaseMs;
   // All requests are made even if one is refused, so that one invalid matcher does not affect the other silences.
   const results = await Promise.allSettled([
     ...expire.map((id) => client.expireSilence(id)),

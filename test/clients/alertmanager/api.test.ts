@@ -36,3 +36,14 @@ test('rejects a silence id that would change the path of a request', () => {
   const silence = { id: '../../-/reload', startsAt: '2026-12-27T04:00:00.000Z', status: { state: 'active' } };
   return assert.rejects(createClient(200, JSON.stringify([silence])).listUnexpiredSilences(), { kind: 'refused' });
 });
+
+for (const [date, expected] of [
+  ['Sun, 27 Dec 2026 04:30:00 GMT', 1_798_345_800_000],
+  ['soon', undefined],
+] as const)
+  test(`reads Alertmanager's time from the date header ${date}`, async () => {
+    const send = () => Promise.resolve({ status: 200, headers: { date }, body: '[]' });
+    const client = new AlertmanagerClient('https://alerts.example', {}, { send });
+    await client.listUnexpiredSilences();
+    assert.equal(client.serverTimeMs, expected);
+  });
