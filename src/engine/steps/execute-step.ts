@@ -68,10 +68,27 @@ function waitForFirstAttempt(execution: StepExecution, recheck: Recheck): Promis
       step,
       progress: 'not-started',
       readMemo: () => retryUnreachable(step, context, recheckAll, async () => (await handler.remember?.(step, context)) ?? {}),
-      recheck: () => retryUnreachable(step, context, recheckAll, recheckAll),
+      recheck: () => retryRecheck(step, context, recheckAll),
     },
     context,
   );
+}
+
+/** A recheck has waits and warnings of its own, so only its transient errors are handled here. */
+function retryRecheck(step: Step, context: RunContext, recheck: Recheck): Promise<void> {
+  const execution = createStepExecution(step, context);
+  return waitBeforeStart(execution, async () => {
+    const error = await catchTransientError(recheck);
+    return error === undefined ? { value: undefined } : describeUnreachable(step, error);
+  });
+}
+
+function waitBeforeStart<T>(execution: StepExecution, poll: () => Promise<{ readonly value: T } | PendingStep>): Promise<T> {
+  return waitWithinDeadline(execution, execution.traits.restoresNode === true ? 'completion' : 'precondition', poll);
+}
+
+function describeUnreachable({ id }: Step, error: Error): PendingStep {
+  return { status: { seen: error.message }, error, when: `, before the step "${formatStepTitle(id)}"` };
 }
 
 /** Makes a query before the step has started. If the machine was unreachable for a while, `recheck` runs and the query is repeated. */
@@ -90,11 +107,11 @@ async function retryUnreachable<T>(step: Step, context: RunContext, recheck: Rec
       if (!isTransientError(error)) throw error;
       wasUnreachable = true;
       slowness.noteFailure(error);
-      return { status: { seen: error.message }, error, when: `, before the step "${formatStepTitle(step.id)}"` };
+      return describeUnreachable(step, error);
     }
   };
   try {
-    return await waitWithinDeadline(execution, execution.traits.restoresNode === true ? 'completion' : 'precondition', poll);
+    return await waitBeforeStart(execution, poll);
   } finally {
     await slowness.stop();
   }

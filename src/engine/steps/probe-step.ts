@@ -11,6 +11,7 @@ import {
   retractRunWarning,
   type WarningEvent,
 } from './unresponsive-hosts.ts';
+import { throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
 
 /** A VM that has just started needs about 100 s before its guest agent responds. */
 const guestBootGraceMs = 180_000;
@@ -46,7 +47,8 @@ function pollProbe(
     warning = await retractRunWarning(warning, hostReachableAgainMessage, context);
     answeredMs = clock.elapsed();
     if (answer.yes || isFinal(answer)) return { value: answer };
-    const { alsoMs = 0 } = answer as { readonly alsoMs?: number };
+    const { alsoMs = 0, isInterruptible } = answer as { readonly alsoMs?: number; readonly isInterruptible?: boolean };
+    if (isInterruptible === true) await throwIfPauseOrCancelRequested(`the run was waiting for ${traits.awaited}: ${answer.seen}`, context);
     untilMs = Math.max(untilMs, Math.min(execution.untilMs + alsoMs, answeredMs + limits.deadlineMs));
     return { status: answer, untilMs, afterMs: answer.afterMs };
   };

@@ -62,9 +62,10 @@ export type StepProbeResult =
   | { readonly yes: true; readonly detail?: string; readonly kernel?: string; readonly managed?: readonly HaManagedGuest[] }
   /**
    * The step's goal is not reached yet. `alsoMs` extends the timeout, for an operation that is expected to finish on its own. `afterMs`
-   * delays the next probe.
+   * delays the next probe. `isInterruptible` means that the change is complete and only a long recovery remains, which a request to pause or
+   * cancel ends.
    */
-  | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
+  | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number; readonly isInterruptible?: boolean })
   /**
    * The step should be retried after `afterMs` if it has attempts left. `underWay` means that the attempt has to finish operations that are
    * in progress, so it runs even after a request to pause or outside a maintenance window.

@@ -98,3 +98,9 @@ test('gives a guest three minutes to boot before it warns', async () => {
   assert.deepEqual(await listWarnings(180, { step: guest }), []);
   assert.match((await listWarnings(200, { step: guest }))[0] ?? '', /up to 6 min 59 s more/);
 });
+
+test('ends the wait for a long recovery at the next probe after a cancel', async () => {
+  const subject = await ScriptedStep.plan({ pollMs: 20_000, probe: () => ({ ...notYet, isInterruptible: true }) });
+  subject.harness.after(2000, () => subject.harness.request('cancel'));
+  assert.deepEqual(await subject.execute(), ['CancelRequestedError', 20]);
+});

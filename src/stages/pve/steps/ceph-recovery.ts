@@ -51,5 +51,5 @@ export async function buildCephWaitResult(
   const seen = problems.join('; ');
   if (!heals) return { yes: false, seen };
   const isSlow = await warnAboutSlowHealing(step, 'Ceph', problems, context);
-  return { yes: false, seen, alsoMs: healingTimeoutMs, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
+  return { yes: false, seen, alsoMs: healingTimeoutMs, isInterruptible: isSlow, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
 }

@@ -120,6 +120,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       seen,
       ...(acceptable.length === 0 ? omitUndefined({ next: repair }) : { next: addAcceptAdvice(repair, acceptable), acceptable }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
+      isInterruptible: isSlowHealing,
       ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
     };
     if (awaitsOnlyBroadcast) getBroadcastWaits(context).set(step.id, { broadcast: clusterView.broadcast, answer });
