@@ -13,7 +13,7 @@ import {
   findEarlyShutdownReason,
 } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { freshClusterStateMaxAgeMs, waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodes } from '../steps/wait-for-checks.ts';
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
@@ -39,6 +39,8 @@ export async function drainAgainBeforeUpgrade(
   if (listOwnUnits(node, cluster).some((unit) => unit.startsWith(upgradeUnitName(context.state().run)))) return;
   const booted = hasBootedSinceStepStart(upgrade, cluster, context);
   if (booted && !afterPause) return;
+  // An upgrade that has not begun checks the votes itself.
+  if (context.state().steps.get(upgrade.id)?.status === 'in-flight') await waitForOtherNodes(node, cluster, context);
   const emptied = drain === undefined ? [] : planRepeatedDrain(node, cluster, before, context);
   await executeRepeatedSteps(node, booted ? [...emptied, buildRepeatedUpgradeStep(upgrade, context)] : emptied, context);
 }

@@ -5,7 +5,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
+import { type NodeHealthBaseline, type Step, buildNodeStepId } from '../../../model/plan/step.ts';
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
@@ -22,6 +22,7 @@ import {
   waitForNodeFacts,
   waitForNodeChecksToPass,
   isRebootBlockedOnlyBySlowWork,
+  waitForOtherNodes,
 } from '../steps/wait-for-checks.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
@@ -40,6 +41,7 @@ import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
+import { formatShortList } from '../../../model/text/format.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -51,12 +53,14 @@ import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
 export async function patchSingleNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   if (context.state().nodesDone.some((done) => done.node === node)) return;
   let before = findWave(context, `before:${node}`);
-  if (before === undefined || (afterPause && !hasUpgradeStarted(before, context))) {
+  if (before === undefined || isUntouched(before, context) || (afterPause && !hasUpgradeStarted(before, context))) {
     const planned = await planUpgradeWave(node, context);
     if (planned === 'nothing-to-do') return;
     before = planned;
   } else {
     if (afterPause) await admitResumedSteps(node, before, context);
+    if (context.state().steps.get(buildNodeStepId(node, 'maintenance-on'))?.status === 'in-flight')
+      await waitForOtherNodes(node, context.getClusterState(), context);
     await restoreHaMaintenanceForDrain(node, context);
     await drainAgainBeforeUpgrade(node, before, context, afterPause);
   }
@@ -88,9 +92,17 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     node,
     packages: getUpgradePackages(before).changes.length,
     rebooted,
-    left: after.left === undefined ? [] : [after.left],
+    left: [...(after.left === undefined ? [] : [after.left]), ...(earlier === undefined ? [] : describeNewerUpdates(node, context))],
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   });
+}
+
+/** A node can wait a week between its upgrade and its reboot. It does not get the updates that have appeared meanwhile. */
+function describeNewerUpdates(node: string, context: RunContext): readonly string[] {
+  const { host } = getNodeOrThrow(context.getClusterState(), node);
+  const names = host.answered && host.facts.pending.known ? host.facts.pending.value.changes.map(({ name }) => name) : [];
+  if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
+  return [`updates have appeared since its upgrade (${formatShortList(names)}); next: proxroll run`];
 }
 
 /** If slow work outlasts the time that the maintenance window can spare, the run continues in the next window instead of needing a person. */
@@ -246,6 +258,11 @@ export async function recordWave(planned: PlannedStepGroup, context: RunContext)
 function getUpgradePackages(before: PlannedStepGroup): PackageSet {
   const upgrade = before.steps.find((step) => step.kind === 'upgrade');
   return upgrade?.kind === 'upgrade' ? upgrade.set : { changes: [], removals: [], keptBack: [] };
+}
+
+/** Returns true if a process was interrupted before the first of these steps. Its checks may be hours old by now. */
+function isUntouched({ steps }: PlannedStepGroup, context: RunContext): boolean {
+  return steps.length > 0 && steps.every(({ id }) => context.state().steps.get(id)?.status === 'waiting');
 }
 
 /** Returns whether the node's upgrade has started. From then on, the node's steps are completed and never planned again. */

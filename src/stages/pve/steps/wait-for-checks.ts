@@ -159,6 +159,16 @@ export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunConte
   return waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
 }
 
+/**
+ * Waits until no other node is offline, before an interrupted step is tried again. The remaining checks would object to what the first
+ * attempt has left, such as half-installed packages.
+ */
+export async function waitForOtherNodes(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
+  const listFindings = (state: ClusterState) =>
+    buildNodeChecks(node, context, {})(state).filter(({ check, subject }) => check === 'online' && subject !== node);
+  if (listFindings(cluster).some(isBlockingFinding)) await waitForChecksToPass(context, node, listFindings);
+}
+
 /** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
 export function waitForHealthyCeph(node: string, context: RunContext): Promise<ClusterState> {
   const { config } = context.runtime;
