@@ -21,6 +21,8 @@ type ProvidedService =
   /** Ceph daemons are about to stop. `daemons` names them, and `safety` is the answer of Ceph's `ok-to-stop` command. */
   | { readonly kind: 'ceph'; readonly daemons: string; readonly safety: CephStopSafety }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
+  /** `writers` names the clients that have a file open for writing. */
+  | { readonly kind: 'file-server'; readonly writers: readonly string[] }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
 
@@ -101,6 +103,11 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (dependency.runningTasks === 0) return [];
       const why = `its backup server is running ${pluralize(dependency.runningTasks, 'task')}`;
       return [{ why, fix: 'wait until the backup server is idle', transient: true }];
+    }
+    case 'file-server': {
+      if (dependency.writers.length === 0) return [];
+      const why = `files on it are open for writing, by ${formatShortList([...new Set(dependency.writers)])}`;
+      return [{ why, fix: 'wait until those files are closed', transient: true }];
     }
     case 'name-server':
     case 'network':

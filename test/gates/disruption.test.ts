@@ -98,3 +98,12 @@ test('names the guest that provides the service', () => {
     fix: 'wait until the backup server is idle',
   });
 });
+
+test('waits while files on a file server are open for writing, and names each writer once', () => {
+  assert.deepEqual(assessMachineDowntime([knownValue({ kind: 'file-server', writers: [] })]), { kind: 'proceed' });
+  assert.deepEqual(assessMachineDowntime([knownValue({ kind: 'file-server', writers: ['alice', 'alice'] })]), {
+    kind: 'wait',
+    why: 'files on it are open for writing, by alice',
+    fix: 'wait until those files are closed',
+  });
+});

@@ -23,7 +23,13 @@ import {
   type ScheduledStorageServerJob,
 } from './clients/pbs.ts';
 import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clients/disks.ts';
-import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
+import {
+  nfsClientsQuery,
+  nfsBytesWrittenQuery,
+  legacySambaWritersQuery,
+  sambaUnit,
+  sambaWritersQuery,
+} from '../../clients/linux/file-shares.ts';
 
 export interface StorageServerDriver {
   readUsage(hostShell: HostShell, nowMs: number): Promise<StorageServerActivity>;

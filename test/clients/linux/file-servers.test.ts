@@ -17,7 +17,7 @@ import {
   nfsBytesWrittenQuery,
   legacySambaWritersQuery,
   sambaWritersQuery,
-} from '../../../src/stages/machines/clients/file-shares.ts';
+} from '../../../src/clients/linux/file-shares.ts';
 import { omvPendingModulesQuery } from '../../../src/stages/machines/clients/openmediavault.ts';
 import { toCommandResult, readRecording } from '../../recorded.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';

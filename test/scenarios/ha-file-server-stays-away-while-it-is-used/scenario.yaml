@@ -1,4 +1,4 @@
-intent: A node must stay in HA maintenance while HA would restart a container whose storage a running guest has begun to use
+intent: An HA container must not be restarted to go home once a running guest has begun to use its storage
 world: three-nodes
 due: [pve2]
 storages: { tank: { type: nfs, served-by: 110 } }
@@ -6,7 +6,6 @@ guests:
   110: { name: files, kind: lxc, on: pve2, ha: { state: started } }
   111: { name: late, on: pve2, storage: tank, status: stopped, on-boot: true }
 expect:
-  run: paused
-  pause: reboot.unsafe
+  run: finished
   nodes: { pve2: { reboots: 1 } }
   guests: { 110: { running: true, interruptions: 1 }, 111: { running: true, interruptions: 0 } }

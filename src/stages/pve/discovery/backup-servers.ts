@@ -1,22 +1,24 @@
 /**
- * Reads the running tasks of Proxmox Backup Servers that run inside guests. A guest is only queried if draining its node would restart it,
- * because a live migration does not interrupt its tasks.
+ * Reads the work of backup servers and NAS that run inside guests. A guest is only queried if draining its node would restart it, because a
+ * live migration does not interrupt its work.
  */
 import { backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { knownValue } from '../../../model/query-result.ts';
+import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
+import { legacySambaWritersQuery, sambaWritersQuery, type SambaWriter } from '../../../clients/linux/file-shares.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;
 
 export async function addBackupServerTasksToGuests(cluster: ClusterState, runtime: QueryRuntime): Promise<ClusterState> {
   const { guests } = cluster;
-  if (!guests.known || !guests.value.some((guest) => isInterruptedBackupServer(guest, cluster, runtime))) return cluster;
+  if (!guests.known || !guests.value.some((guest) => isInterruptedServer('pbs', guest, cluster, runtime))) return cluster;
   const all = guests.value.map(async (guest) => ({ ...guest, ...(await readBackupServerTasks(guest, cluster, runtime)) }));
   return { ...cluster, guests: knownValue(await Promise.all(all)) };
 }
@@ -26,15 +28,33 @@ export async function readBackupServerTasks(
   cluster: ClusterState,
   runtime: QueryRuntime,
 ): Promise<Pick<GuestFacts, 'serverTasks'>> {
-  if (!isInterruptedBackupServer(guest, cluster, runtime)) return {};
+  if (!isInterruptedServer('pbs', guest, cluster, runtime)) return {};
   const host = getGuestCommandTarget(guest, cluster, runtime.config);
   return { serverTasks: await tryQuery({ shell: runtime.ports.shell, host }, backupServerTasksQuery) };
 }
 
-function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { config }: QueryRuntime): boolean {
+/** Reads who is writing to a NAS over SMB. The nodes do not count, because the guests whose disks they write are a dependency of their own. */
+export async function readFileServerDependencies(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: QueryRuntime,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  if (!isInterruptedServer('omv', guest, cluster, runtime)) return [];
+  const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
+  const modern = await tryQuery(target, sambaWritersQuery);
+  const writers = modern.known && modern.value === undefined ? await tryQuery(target, legacySambaWritersQuery) : modern;
+  const isNode = ({ address }: SambaWriter) => address !== undefined && cluster.nodes.some((node) => node.address === address);
+  return [
+    mapQueryResult(writers, (all = []): MachineDependency => {
+      return { kind: 'file-server', writers: all.filter((writer) => !isNode(writer)).map(({ client }) => client) };
+    }),
+  ];
+}
+
+function isInterruptedServer(kind: 'pbs' | 'omv', guest: GuestFacts, cluster: ClusterState, { config }: QueryRuntime): boolean {
   const machine = findMachineConfigByVmid(config, guest.vmid)?.[1];
   // If the guest's name differs from the configured name, the VMID now belongs to a different guest. An empty name is accepted, because
   // guest names are briefly unknown after a node boots.
-  const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
+  const isServer = machine?.kind === kind && (guest.name === '' || machine.name === guest.name);
   return isServer && mayGuestBeRunning(guest) && evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

@@ -15,7 +15,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import { readBackupServerTasks } from './backup-servers.ts';
+import { readBackupServerTasks, readFileServerDependencies } from './backup-servers.ts';
 import { listHaServices } from './ha-settled.ts';
 import { isGuestUp } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
@@ -23,6 +23,7 @@ import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { readNameServerDependencies, type InterruptionCircumstances } from './name-server-activity.ts';
+import type { Config } from '../../../config/schema.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
 
@@ -53,6 +54,12 @@ export async function readStorageDependencies(
 function mayServeStorage(machine: MachineIdentity, cluster: ClusterState): boolean {
   const mayHaveMissedServer = cluster.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
   return mayHaveMissedServer || listStoragesServedByMachine(machine, cluster).length > 0;
+}
+
+/** Returns true for a backup server or NAS that is listed under `machines`, and for a guest that serves a storage of the cluster. */
+export function servesBackupsOrFiles(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
+  const kind = findMachineConfigByVmid(config, guest.vmid)?.[1].kind;
+  return kind === 'pbs' || kind === 'omv' || listStoragesServedByMachine(guestToMachineIdentity(guest), cluster).length > 0;
 }
 
 function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
@@ -95,7 +102,7 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const { config } = context.runtime;
   const cached = context.getClusterState();
   const isServer = (guest: GuestFacts) =>
-    findMachineConfigByVmid(config, guest.vmid)?.[1].kind === 'pbs' ||
+    servesBackupsOrFiles(guest, cached, config) ||
     cached.nameServers !== undefined ||
     mayServeStorage(guestToMachineIdentity(guest), cached);
   if (cached.guests.known && !cached.guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined && isServer(guest)))
@@ -153,6 +160,7 @@ async function readGuestDependencies(
   const backups = serverTasks === undefined ? [] : [serverTasks];
   return [
     ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
+    ...(await readFileServerDependencies(guest, cluster, context.runtime)),
     ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
     ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
   ];

@@ -18,6 +18,7 @@ import { findGuestTemporaryChange } from './guest-operation.ts';
 import { readMigrationFailureCause, readFailedMigrationTasks, getHaServicesBeforeMaintenance } from './ha-drain.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
 import { noteHaMoveRequest, type InterruptionCircumstances } from '../discovery/name-server-activity.ts';
+import { isNameServer } from '../../../gates/name-servers.ts';
 
 /** Requests are repeated after this delay, because the HA manager silently ignores a request that it cannot carry out. */
 const haRequestRetryMs = 60_000;
@@ -109,6 +110,11 @@ export async function requestHaMoveToOriginalNode(
   if (record.haMoveRequestedAtMs !== undefined && now - record.haMoveRequestedAtMs < haRequestRetryMs) return;
   const verdict = await assessGuestRestart(guest, cluster, context, circumstances);
   if (verdict.kind === 'refuse') record.strandedReason = `${change.home}: ${verdict.why}`;
+  if (verdict.kind === 'wait' && record.blockingWork === undefined && !isNameServer(guest, cluster)) {
+    record.blockingWork = verdict.why;
+    const what = `waiting to move it back to ${change.home}, because that restarts it: ${verdict.why}`;
+    await context.record({ type: 'warned', subject: change.title, what, next: verdict.fix });
+  }
   if (verdict.kind !== 'proceed') return;
   const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager did not move it' }, mover);
   if (failures > config.attempts.guest) {

@@ -16,7 +16,7 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
-import { moveNameServerBeforeHaMaintenance } from '../migration/ha-name-servers.ts';
+import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { repeatNodeChecks } from './wait-for-checks.ts';
@@ -37,7 +37,12 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     // Services that an earlier maintenance of this node has already moved away are included too, because a resumed run requests maintenance
     // again.
     const away = listHaServices(cluster).filter(({ maintenanceNode }) => maintenanceNode === node);
-    return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid)])] });
+    const movedAhead = context
+      .state()
+      .loans.flatMap((change) =>
+        change.kind === 'ha-moved' && change.home === node ? getHaServiceId({ kind: change.guest, vmid: change.vmid }) : [],
+      );
+    return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid), ...movedAhead])] });
   },
   recheck: repeatNodeChecks,
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
@@ -45,6 +50,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     const { node } = step;
     assertHaTargetsOnSuitableRelease(node, context);
     await moveNameServerBeforeHaMaintenance(step, context);
+    await moveStorageServersBeforeHaMaintenance(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await confirmStepAllowed(step, context);

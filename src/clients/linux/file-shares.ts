@@ -1,7 +1,7 @@
 /** Finds the clients that are writing to a file server over SMB or NFS. */
 import { z } from 'zod';
-import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { lenientStringSchema, optionalJsonField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
+import { lenientStringSchema, optionalJsonField, parseJsonOutput } from '../core/lenient-json.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -10,7 +10,7 @@ import {
   textQuery,
   createUnparsableOutputError,
   type Query,
-} from '../../../clients/core/query.ts';
+} from '../core/query.ts';
 
 /** The systemd unit of Samba. Stopping it closes all connections cleanly, and clients reconnect automatically once it is started again. */
 export const sambaUnit = 'smbd.service';

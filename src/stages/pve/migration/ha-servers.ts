@@ -1,12 +1,12 @@
 /**
- * Moves a name server off a node before its HA maintenance begins, if maintenance would restart it while the other one is down. The HA
- * manager does not bring such a guest back, so the return step moves it home once the other one answers.
+ * Moves servers in HA containers off a node before its HA maintenance begins. The HA manager does not bring such a guest back by itself, so
+ * the return step chooses the moment, once the disruption gate agrees.
  */
 import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance } from '../../../gates/name-servers.ts';
+import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance, isNameServer } from '../../../gates/name-servers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
@@ -16,11 +16,16 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { chooseMigrationTarget } from '../placement/targets.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
 import { findPlannedTargetNode } from './reserved-capacity.ts';
+import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
+import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
 
-/** Returns once the HA manager has begun the move. The disruption gate then holds maintenance back until the guest answers again. */
+/**
+ * Moves a name server that maintenance would restart while the other one is down. The disruption gate then holds maintenance back until the
+ * guest answers again.
+ */
 export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
   const { node } = step;
   const { config } = context.runtime;
@@ -31,24 +36,51 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
   if (atRisk.length === 0 || atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
   const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
   if (move === undefined) return;
-  const { guest, target } = move;
+  if (await moveAhead(move.guest, move.target, cluster, step, context)) return;
+  await context.record({
+    type: 'warned',
+    subject: formatGuestTitle(move.guest),
+    what: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
+    next: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
+  });
+}
+
+/**
+ * Moves the backup and file servers. A node that boots can appear to be out of maintenance for a moment, and the HA manager would use that
+ * moment to restart them on it, whoever is using them.
+ */
+export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+  const { config } = context.runtime;
+  const listServers = (cluster: ClusterState) =>
+    listGuestsDisruptedByStep(step, cluster, undefined, config).filter(
+      (guest) => servesBackupsOrFiles(guest, cluster, config) && !isNameServer(guest, cluster) && !hasBegunToLeave(guest, cluster),
+    );
+  if (listServers(context.getClusterState()).length === 0) return;
+  const { snapshot: cluster } = await refreshClusterState(context);
+  for (const guest of listServers(cluster))
+    for (const target of chooseTarget(guest, cluster, context)) await moveAhead(guest, target, cluster, step, context);
+}
+
+/** Returns true once the HA manager has begun the move, and false if it has dropped the request. */
+async function moveAhead(
+  guest: GuestFacts,
+  target: string,
+  cluster: ClusterState,
+  step: EnableHaMaintenanceStep,
+  context: RunContext,
+): Promise<boolean> {
+  const { vmid, kind } = guest;
   const title = formatGuestTitle(guest);
   await confirmStepAllowed(step, context);
   // A guest with failback would have returned by itself, so it returns even if other guests do not.
-  if ((config.return_guests || hasHaFailback(guest, cluster)) && findGuestTemporaryChange(guest.vmid, context) === undefined)
-    await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid: guest.vmid, guest: guest.kind, title, home: node } });
+  if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestTemporaryChange(vmid, context) === undefined)
+    await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
     hasBegunToLeave(guest, (await refreshClusterState(context)).snapshot)
       ? { value: true }
       : { waitingFor: `the HA manager to move ${title} to ${target}`, onTimeout: () => false };
-  if (await waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context)) return;
-  await context.record({
-    type: 'warned',
-    subject: title,
-    what: `the HA manager did not move it to ${target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
-    next: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
-  });
+  return waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context);
 }
 
 /** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
