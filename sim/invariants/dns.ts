@@ -16,7 +16,11 @@ export function checkDnsStaysAvailable(history: RunHistory): string | undefined 
   // An upgrade restarts services, so a server does not count as available during one.
   const upgrading = new Set<string>();
   const movedByOperator = new Set<number>();
+  const inOperatorMaintenance = new Set<string>();
   for (const { event, index } of facts) {
+    const maintenance = getFaultEffect(event, 'puts-into-maintenance');
+    if (maintenance !== undefined) inOperatorMaintenance.add(maintenance.node);
+    if (event.type === 'ha.maintenance' && !event.on) inOperatorMaintenance.delete(event.node);
     const moved = getFaultEffect(event, 'moves-guest');
     if (moved !== undefined) movedByOperator.add(moved.vmid);
     if (event.type === 'apt.started' && event.what === 'upgrade') upgrading.add(event.node);
@@ -25,7 +29,12 @@ export function checkDnsStaysAvailable(history: RunHistory): string | undefined 
     if (event.type === 'guest.stopped') {
       upgrading.delete(world.guests.find(event.vmid)?.inside?.name ?? '');
       const wasMoved = event.cause === 'restart-migration' && movedByOperator.delete(event.vmid);
-      if (!wasMoved && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index)) stopped.set(event.vmid, event.node);
+      const isHaMove = event.cause === 'restart-migration' && world.guests.find(event.vmid)?.spec.ha !== undefined;
+      const wasDisplaced = isHaMove && inOperatorMaintenance.has(event.node);
+      // The HA manager moves the guest back when the operator ends the maintenance.
+      if (wasDisplaced) movedByOperator.add(event.vmid);
+      if (!wasMoved && !wasDisplaced && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index))
+        stopped.set(event.vmid, event.node);
     }
     const areAllOut = servers.every(({ vmid, inside }) => stopped.has(vmid) || upgrading.has(inside?.name ?? ''));
     if (areAllOut && !mustStopTogether(servers, stopped, history) && !areStoppedForPatchedServer(servers, upgrading, history))
