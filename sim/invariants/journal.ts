@@ -83,6 +83,16 @@ export function getStepCausingEvent(event: WorldEvent): string | undefined {
 
 const fileServer = 'smbd.service';
 
+/** No program can run a guest while the machine that stores its disks is down. */
+function isReportedAsWithoutStorage({ title, disks }: SimGuest, world: RunHistory['world'], reported: readonly string[]): boolean {
+  const isServerDown = world.storages.all.some(
+    ({ id, servedBy, server = '' }) =>
+      disks.some(({ storage }) => storage === id) &&
+      (servedBy === undefined ? (world.machines.at(server)?.power ?? 'up') !== 'up' : world.guests.find(servedBy)?.up === false),
+  );
+  return isServerDown && reported.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
+}
+
 export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
@@ -122,6 +132,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
+      !isReportedAsWithoutStorage(guest, world, reported) &&
       !isReportedAsUnstartable(guest, world, journal),
   );
   return silent === undefined ? undefined : `${silent.title} is not running`;

@@ -1,12 +1,28 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
+import type { WorldEvent } from '../world/events.ts';
 import { readGuestPolicy } from './configuration.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
 /** The manual promises to wait this long for a slow server. After that, the run warns and starts the consumers again. */
 const maxShutdownWaitMs = 10 * 60_000;
+
+/** Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. */
+function describeMachineOutage(event: WorldEvent): { readonly machine: string; readonly what: string } | undefined {
+  if (event.type === 'door' && !event.open) return { machine: event.machine, what: 'was taken offline' };
+  if (event.type === 'apt.started' && event.what === 'upgrade') return { machine: event.node, what: 'was upgraded' };
+  return event.type === 'machine' && !event.up ? { machine: event.machine, what: 'was restarted' } : undefined;
+}
+
+/** Lists the storages that a guest or a machine outside the cluster serves. */
+function listStoragesOfMachine(name: string, world: RunHistory['world']): readonly string[] {
+  const vmid = world.guests.all.find(({ inside }) => inside?.name === name)?.vmid;
+  return world.storages.all
+    .filter(({ servedBy, server = '' }) => (servedBy === undefined ? world.machines.at(server)?.name === name : servedBy === vmid))
+    .map(({ id }) => id);
+}
 
 export function checkStorageStaysAvailable({ facts, journal, world, config }: RunHistory): string | undefined {
   const runningSinceMs = new Map(
@@ -36,6 +52,12 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
     if (event.type === 'guest.runs') runningOn.set(event.vmid, event.node);
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
+    const outage = describeMachineOutage(event);
+    if (outage !== undefined) {
+      const cutOff = findStalled(listStoragesOfMachine(outage.machine, world), atMs);
+      if (cutOff.length > 0)
+        return `${outage.machine} ${outage.what} while it stored the disks of ${cutOff.map(({ title }) => title).join(', ')}`;
+    }
     const isStoppedByRun =
       event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration', 'rollback', ...nodeRebootCauses].includes(event.cause);
     if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node, index)) continue;

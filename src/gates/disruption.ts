@@ -23,6 +23,8 @@ type ProvidedService =
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
   /** `writers` names the clients that have a file open for writing. */
   | { readonly kind: 'file-server'; readonly writers: readonly string[] }
+  /** The machine is a backup or file server. `activities` describes the tasks and clients that are using it. */
+  | { readonly kind: 'clients'; readonly activities: readonly string[] }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
 
@@ -108,6 +110,11 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (dependency.writers.length === 0) return [];
       const why = `files on it are open for writing, by ${formatShortList([...new Set(dependency.writers)])}`;
       return [{ why, fix: 'wait until those files are closed', transient: true }];
+    }
+    case 'clients': {
+      if (dependency.activities.length === 0) return [];
+      const why = `it is in use: ${formatShortList(dependency.activities)}`;
+      return [{ why, fix: 'check whether that job or client is stuck', transient: true }];
     }
     case 'name-server':
     case 'network':

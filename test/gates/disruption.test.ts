@@ -59,6 +59,12 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
     { kind: 'backup-server', runningTasks: 2 },
     { kind: 'wait', why: 'its backup server is running 2 tasks', fix: 'wait until the backup server is idle' },
   ],
+  ['allows a server that nobody uses', { kind: 'clients', activities: [] }, proceed],
+  [
+    'waits for the clients of a server',
+    { kind: 'clients', activities: ['alice is writing to /srv/a', 'scrub of /srv'] },
+    { kind: 'wait', why: 'it is in use: alice is writing to /srv/a and scrub of /srv', fix: 'check whether that job or client is stuck' },
+  ],
   ['allows a switch that cuts nothing off', { kind: 'network' }, proceed],
   [
     'refuses a switch that splits the cluster',

@@ -12,6 +12,7 @@ import { pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.t
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
+import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import { listRemainingWorkNotes } from './remaining-work.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
 import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
@@ -219,8 +220,12 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
     for (const step of steps) {
       // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
       if (isRestart(step)) release = await restarts.acquire();
-      await executeMachineStep(step, context);
-      if (isMachineFinishedOrSkipped(step.node, context)) return;
+      const repeated = listStepsToRepeatBefore(step, context.state());
+      if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
+      for (const due of [...repeated, step]) {
+        await executeMachineStep(due, context);
+        if (isMachineFinishedOrSkipped(step.node, context)) return;
+      }
     }
   } finally {
     release?.();

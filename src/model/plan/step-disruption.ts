@@ -20,6 +20,8 @@ export interface StepDisruption {
    * - `dependants`: the guests whose disks are on the machine.
    */
   readonly guests?: 'ha-leaving' | 'ha-returning' | 'evacuated' | 'all' | 'dependants';
+  /** True if the machine keeps running, but may stop serving its clients and the guests that have disks on it. */
+  readonly interruptsClients?: true;
 }
 
 const none: StepDisruption = {};
@@ -68,10 +70,14 @@ const disruptionsByMachineStepKind: ReadonlyMap<string, StepDisruption> = new Ma
   ['drop-snapshot', none],
 ]);
 
+/** An upgrade restarts the server's services, and so cuts its clients off just as taking it offline does. */
+const clientInterruptingStepPattern = /^machines:(close|upgrade|dnf-upgrade|apk-upgrade|update-app)$/;
+
 export function getStepDisruption(step: Step): StepDisruption {
   if (!isMachineStep(step)) return disruptionsByNodeStepKind[step.kind];
   // Renewing a certificate or installing an exporter leaves the machine's services running.
   if (step.certificate !== undefined || step.exporter !== undefined) return none;
+  if (clientInterruptingStepPattern.test(step.kind)) return { machine: 'affected', interruptsClients: true };
   return disruptionsByMachineStepKind.get(getStepKindWithoutStage(step.kind)) ?? { machine: 'affected' };
 }
 
@@ -85,6 +91,6 @@ export function isDisruptiveStep(step: Step): boolean {
  * for each guest instead, when that guest's turn comes.
  */
 export function isGatedStep(step: Step): boolean {
-  const { machine, guests } = getStepDisruption(step);
-  return machine === 'down' || machine === 'daemons' || guests === 'ha-leaving' || guests === 'ha-returning';
+  const { machine, guests, interruptsClients = false } = getStepDisruption(step);
+  return interruptsClients || machine === 'down' || machine === 'daemons' || guests === 'ha-leaving' || guests === 'ha-returning';
 }

@@ -237,7 +237,8 @@ export interface HaManagedGuest extends GuestIdentity {
  *
  * - `before:NODE`: the node's steps up to and including the upgrade.
  * - `after:NODE`: the remaining steps, planned once the result of the upgrade is known.
- * - `again:NODE`: steps that are repeated because their changes were reverted when the run paused before the reboot.
+ * - `again:NODE`: steps that are repeated because their changes were reverted when the run paused before the reboot. On a server,
+ *   they are the steps that take it offline.
  * - `turn:MACHINE`: all steps that patch a machine that is not a node.
  * - `undo:MACHINE`: the steps that roll such a machine back after a failure.
  */

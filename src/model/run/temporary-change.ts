@@ -107,6 +107,11 @@ export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
   return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
 }
 
+/** Returns true for a guest that cannot start yet, because the server that stores its disks has not been brought back online. */
+export function isAwaitingOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
+  return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.sake);
+}
+
 /** Lists the guests that the run will start once their node is back, unless the node starts them itself. */
 export function listVmidsAwaitingStart(changes: readonly TemporaryChange[]): readonly number[] {
   const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];

@@ -23,7 +23,8 @@ for (const [kinds, disruption, treatment] of [
   [inStage('quiet'), { machine: 'affected', guests: 'dependants' }, 'disruptive'],
   [inStage('shut-guests'), { machine: 'down', guests: 'dependants' }, 'gated'],
   [inStage('restart', 'shut-down', 'roll-back'), { machine: 'down' }, 'gated'],
-  [inStage('upgrade', 'added-by-a-later-release'), { machine: 'affected' }, 'disruptive'],
+  [inStage('close', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'), { machine: 'affected', interruptsClients: true }, 'gated'],
+  [['guests:upgrade', 'machines:added-by-a-later-release'], { machine: 'affected' }, 'disruptive'],
 ] as const)
   test(`treats as ${treatment}: ${kinds.join(', ')}`, () => {
     for (const step of kinds.map((kind) => createStep(kind)))
@@ -49,10 +50,15 @@ test('every gated step of every stage reports what depends on its machine', () =
     'guests:restart',
     'guests:roll-back',
     'guests:shut-down',
+    'machines:apk-upgrade',
+    'machines:close',
+    'machines:dnf-upgrade',
     'machines:restart',
     'machines:roll-back',
     'machines:shut-down',
     'machines:shut-guests',
+    'machines:update-app',
+    'machines:upgrade',
     'maintenance-off',
     'maintenance-on',
     'manual',

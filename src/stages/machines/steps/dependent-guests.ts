@@ -6,10 +6,11 @@ import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/gues
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
+import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageDependentGuest, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
@@ -20,6 +21,7 @@ import { shutdownGracePeriodMs } from '../../pve/migration/guest-operation.ts';
 import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { readGuestsStoredOnMachine } from '../../os-patching/steps/dependencies.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
 type GuestStoppedChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
@@ -40,6 +42,19 @@ async function locateDependants({ dependants = [] }: MachineStep, context: RunCo
 
 function listDependantFacts({ dependants = [] }: MachineStep, context: RunContext): readonly GuestFacts[] {
   return valueOrDefault(context.getClusterState().guests, []).filter((guest) => dependants.some(({ vmid }) => vmid === guest.vmid));
+}
+
+/** A guest that was started after the plan was made keeps the server online, so shutting down the others would be in vain. */
+async function readUnplannedDependants(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+  const dependencies = await readGuestsStoredOnMachine(step, context);
+  const planned = new Set(listDependantFacts(step, context).map(formatGuestTitle));
+  return dependencies.map((result) =>
+    mapQueryResult(result, (dependency) =>
+      dependency.kind === 'storage'
+        ? { ...dependency, consumers: dependency.consumers.filter((title) => !planned.has(title)) }
+        : dependency,
+    ),
+  );
 }
 
 function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {
@@ -91,7 +106,10 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
     work: 'moving guests away',
   },
   {
-    dependencies: (step, _memo, context) => readDependenciesOfStoppedGuests(listDependantFacts(step, context), context),
+    dependencies: async (step, _memo, context) => [
+      ...(await readDependenciesOfStoppedGuests(listDependantFacts(step, context), context)),
+      ...(await readUnplannedDependants(step, context)),
+    ],
     run: async (step, _memo, context) => {
       const { run } = context.state();
       await recordGuestHealthBaselines(step.node, listDependantFacts(step, context), context);

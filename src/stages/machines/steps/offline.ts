@@ -1,19 +1,17 @@
 /** Takes a server offline for its clients while it is patched. The server is brought back online afterwards, even if patching fails. */
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { isTransientError, StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
 import { getStorageServerDriver } from '../server-drivers.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { readGuestsStoredOnMachine } from '../../os-patching/steps/dependencies.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -53,17 +51,17 @@ export const bringStorageServerOnlineHandler = defineMachineStep(
   },
 );
 
-const pollMs = 5000;
-
 export const takeStorageServerOfflineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the last clients to finish' },
   {
+    dependencies: async (step, _memo, context) => [...(await readGuestsStoredOnMachine(step, context)), await readClients(step, context)],
     run: async (step, _memo, context) => {
       const server = getStorageServerDriver(step, context);
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
-      // The server's activity is checked again, because the run may have been paused since the server was last seen idle.
-      if (await waitUntilClear(step, context, () => describeActivity(step, context))) await confirmStepAllowed(step, context);
+      // Stopping Samba cuts its writers off, so they are checked at the last moment.
+      const activities = await listStorageServerActivities(step, context);
+      if (activities.length > 0) throw new StepNotAllowedError(formatStorageServerActivities(activities));
       const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
       const back = createMachineStep(
         getStepStageName(step),
@@ -89,65 +87,62 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
     probe: async (step, _memo, context) => {
       const { online } = await readServices(step, context);
       if (online.length > 0) return { yes: false, seen: `${online.join(', ')} is still online`, again: true };
-      const seen = await describeActivity(step, context);
-      return seen === undefined ? { yes: true } : { yes: false, seen };
+      const activities = await listStorageServerActivities(step, context);
+      // A task may have begun just before the server went offline. The disruption gate waits for it before the next attempt.
+      return activities.length === 0 ? { yes: true } : { yes: false, seen: formatStorageServerActivities(activities), again: true };
     },
-    pollMs,
     onTimeout: pauseOnBusyStorageServerTimeout,
   },
 );
 
-async function describeActivity(step: MachineStep, context: RunContext): Promise<string | undefined> {
-  const activities = await listStorageServerActivities(step, context);
-  return activities.length === 0 ? undefined : formatStorageServerActivities(activities);
+async function readClients(step: MachineStep, context: RunContext): Promise<QueryResult<MachineDependency>> {
+  await refreshMachineConnectionTarget(step, context);
+  return knownValue({ kind: 'clients', activities: await listStorageServerActivities(step, context) });
+}
+
+function wasTakenOffline(step: MachineStep, context: RunContext): boolean {
+  return context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
 }
 
 /**
- * Wraps a step so that it runs only while the server is offline. Pausing a run brings the server back online, so after a pause the wrapper
- * waits for new clients to finish and takes the server offline again.
+ * Wraps a step so that it runs only while the server is idle and offline. An upgrade or a power cut may have started the server's services
+ * again since it was taken offline.
  */
 export function wrapStepWithStorageServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
+    dependencies: async (step, memo, context) => {
+      if (context.state().steps.get(step.id)?.status === 'in-flight' && !(await isServing(step, context)))
+        return (await inner.dependencies?.(step, memo, context)) ?? [];
+      return [
+        ...(await (inner.dependencies?.(step, memo, context) ?? readGuestsStoredOnMachine(step, context))),
+        ...(wasTakenOffline(step, context) ? [await readClients(step, context)] : []),
+      ];
+    },
     run: async (step, memo, context) => {
-      const wasOffline = context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
-      if (wasOffline) await wrapQueryErrorAsStepNotStarted(takeOfflineAgain(step, context));
+      if (wasTakenOffline(step, context)) await wrapQueryErrorAsStepNotStarted(takeOfflineAgain(step, context));
       await inner.run(step, memo, context);
     },
   };
 }
 
-async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
-  await takeStorageServerOfflineHandler.run(step, {}, context);
-  const hasWaited = await waitUntilClear(step, context, async () => {
-    const result = await takeStorageServerOfflineHandler.probe(step, {}, context);
-    return result.yes ? undefined : result.seen;
-  });
-  if (hasWaited) await confirmStepAllowed(step, context);
+/**
+ * Returns true if the server has come back online, or is still finishing a task. Otherwise a step that has begun is finished without asking
+ * for its clients, because the step itself may be the reason why the server does not answer.
+ */
+async function isServing(step: MachineStep, context: RunContext): Promise<boolean> {
+  if (!wasTakenOffline(step, context)) return false;
+  try {
+    return !(await takeStorageServerOfflineHandler.probe(step, {}, context)).yes;
+  } catch (error) {
+    // The step cannot act on an unreachable server either, and reports it if that lasts.
+    if (!isTransientError(error)) throw error;
+    return false;
+  }
 }
 
-/**
- * Waits until nothing prevents the step from continuing.
- *
- * @param findBlocker Describes what the step is still waiting for, or returns `undefined` when the wait is over.
- * @returns True if the step had to wait.
- * @throws PauseError if the wait takes longer than `deadlines.drain`.
- * @throws ProcessStoppedError or CancelRequestedError.
- */
-function waitUntilClear(step: MachineStep, context: RunContext, findBlocker: () => Promise<string | undefined>): Promise<boolean> {
-  let hasWaited = false;
-  const poll = async (): Promise<PollResult<boolean>> => {
-    const blocker = await findBlocker();
-    if (blocker === undefined) return { value: hasWaited };
-    hasWaited = true;
-    return {
-      waitingFor: `${step.node} to be idle: ${blocker}`,
-      onTimeout: () => {
-        const { code, reason } = takeStorageServerOfflineHandler.onTimeout(step, blocker);
-        throw new PauseError(code, reason);
-      },
-    };
-  };
-  const timeoutMs = minutesToMs(context.runtime.config.deadlines.drain);
-  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs, createStopError: () => new ProcessStoppedError(step), poll }, context);
+async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
+  await takeStorageServerOfflineHandler.run(step, {}, context);
+  const result = await takeStorageServerOfflineHandler.probe(step, {}, context);
+  if (!result.yes) throw new StepNotAllowedError(result.seen);
 }

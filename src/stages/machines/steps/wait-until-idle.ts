@@ -6,18 +6,27 @@ import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
-import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { defaultMaxPollMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
 
 const idleIntervalMs = 60_000;
+const pollMs = 5000;
+const noticeAfterMs = 15_000;
 const idleOnceMessage = 'the server is idle; waiting a minute to confirm that it stays idle';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     /** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
     firstIdleObservations?: Map<string, StorageServerActivity & { readonly atMs: number }>;
+    /** Stores, by step ID, the monotonic time at which this process began to wait for the server. */
+    idleWaitBeganMs?: Map<string, number>;
   }
 }
 
@@ -73,6 +82,75 @@ export const pauseOnBusyStorageServerTimeout = createPauseOnTimeoutHandler(
   'check whether that job or client is stuck; then: proxroll run',
 );
 
+type IdleObservation =
+  | { readonly state: 'idle' }
+  | { readonly state: 'unconfirmed'; readonly afterMs: number }
+  | { readonly state: 'in-use'; readonly by: string; readonly afterMs?: number };
+
+async function observeServer(step: MachineStep, context: RunContext): Promise<IdleObservation> {
+  const { clock } = context.runtime.ports;
+  const observations = getFirstIdleObservations(context);
+  const usage = ignoreDependentGuests(await readUsage(step, context), step, context);
+  const first = observations.get(step.id);
+  observations.set(step.id, { ...usage, atMs: clock.elapsed() });
+  if (usage.activities.length > 0) {
+    observations.delete(step.id);
+    return { state: 'in-use', by: formatStorageServerActivities(usage.activities.map(({ text }) => text)) };
+  }
+  if (first === undefined) return { state: 'unconfirmed', afterMs: idleIntervalMs };
+  if (first.written !== usage.written) {
+    const clients = new Set([...(first.clients ?? []), ...(usage.clients ?? [])]);
+    return { state: 'in-use', by: `${[...clients].join(', ') || 'a client'} is writing over NFS`, afterMs: idleIntervalMs };
+  }
+  observations.set(step.id, first);
+  const idleMs = clock.elapsed() - first.atMs;
+  if (idleMs < idleIntervalMs) return { state: 'unconfirmed', afterMs: idleIntervalMs - idleMs };
+  const turnMs = estimateTurnMs(step, context);
+  const next = [...(await getStorageServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
+    .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
+    .find(({ inMs }) => inMs > 0 && inMs < turnMs);
+  return next === undefined ? { state: 'idle' } : { state: 'in-use', by: `${next.what} starts in ${formatDuration(next.inMs)}` };
+}
+
+/**
+ * Names the client or task in the log while it keeps the server busy. The end of the maintenance window ends the wait, because the server
+ * could no longer be patched afterwards.
+ */
+function waitWhileInUse(step: MachineStep, _memo: unknown, context: RunContext): Promise<StepProbeResult> {
+  const { config, ports } = context.runtime;
+  const waits = (context.perRun.idleWaitBeganMs ??= new Map<string, number>());
+  const beganMs = waits.get(step.id) ?? ports.clock.elapsed();
+  waits.set(step.id, beganMs);
+  const poll = async (): Promise<PollResult<StepProbeResult>> => {
+    // The server may be a guest that migrates during the wait.
+    await refreshMachineConnectionTarget(step, context);
+    const observed = await observeServer(step, context);
+    if (observed.state === 'idle') return { value: { yes: true } };
+    if (observed.state === 'unconfirmed') return { value: { yes: false, seen: idleOnceMessage, afterMs: observed.afterMs } };
+    await confirmStepAllowed(step, context);
+    return {
+      waitingFor: `the server to be idle: ${observed.by}`,
+      afterMs: observed.afterMs,
+      onTimeout: () => {
+        const { code, reason } = pauseOnBusyStorageServerTimeout(step, observed.by);
+        throw new PauseError(code, reason);
+      },
+    };
+  };
+  return waitUntil(
+    {
+      purpose: 'precondition',
+      timeoutMs: minutesToMs(config.deadlines.drain) - (ports.clock.elapsed() - beganMs),
+      pollMs,
+      maxPollMs: defaultMaxPollMs,
+      notice: { subject: step.node, afterMs: noticeAfterMs, cleared: 'the server is no longer in use' },
+      createStopError: () => new ProcessStoppedError(step),
+      poll,
+    },
+    context,
+  );
+}
+
 export const waitForIdleStorageServerHandler = defineMachineStep(
   {
     deadlineKeys: ['drain'],
@@ -84,31 +162,8 @@ export const waitForIdleStorageServerHandler = defineMachineStep(
   },
   {
     run: () => Promise.resolve(),
-    probe: async (step, _memo, context) => {
-      const { clock } = context.runtime.ports;
-      const observations = getFirstIdleObservations(context);
-      const usage = ignoreDependentGuests(await readUsage(step, context), step, context);
-      const first = observations.get(step.id);
-      observations.set(step.id, { ...usage, atMs: clock.elapsed() });
-      if (usage.activities.length > 0) {
-        observations.delete(step.id);
-        return { yes: false, seen: formatStorageServerActivities(usage.activities.map(({ text }) => text)) };
-      }
-      if (first === undefined) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs };
-      if (first.written !== usage.written) {
-        const clients = new Set([...(first.clients ?? []), ...(usage.clients ?? [])]);
-        return { yes: false, seen: `${[...clients].join(', ') || 'a client'} is writing over NFS`, afterMs: idleIntervalMs };
-      }
-      observations.set(step.id, first);
-      const idleMs = clock.elapsed() - first.atMs;
-      if (idleMs < idleIntervalMs) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs - idleMs };
-      const turnMs = estimateTurnMs(step, context);
-      const next = [...(await getStorageServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
-        .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
-        .find(({ inMs }) => inMs > 0 && inMs < turnMs);
-      return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} starts in ${formatDuration(next.inMs)}` };
-    },
-    pollMs: 5000,
+    probe: waitWhileInUse,
+    pollMs,
     onTimeout: pauseOnBusyStorageServerTimeout,
   },
 );

@@ -29,6 +29,11 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
   };
 }
 
+/** Returns the running guests that have disks on this machine. */
+export function readGuestsStoredOnMachine(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+  return readStorageDependencies([identifyMachine(step, context)], context);
+}
+
 /**
  * Returns the storages and the quorum vote that would be unavailable while this machine is rolled back. DNS service is not considered,
  * because a machine that needs a rollback is already broken.

@@ -2,7 +2,12 @@
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, formatUnlockCommand } from '../../../model/guests/guest.ts';
-import { getTemporaryChangeId, formatRevertCommand, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import {
+  getTemporaryChangeId,
+  formatRevertCommand,
+  isAwaitingOfflineServer,
+  type TemporaryGuestChange,
+} from '../../../model/run/temporary-change.ts';
 import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
@@ -271,9 +276,10 @@ function formatStrandedState(change: TemporaryGuestChange): string {
 }
 
 export function listGuestChangesToRevert({ node, vmids }: MoveGuestsBackStep, context: RunContext): readonly TemporaryGuestChange[] {
-  return context
-    .state()
-    .loans.filter(
+  const { loans } = context.state();
+  return loans
+    .filter((change) => !isAwaitingOfflineServer(change, loans))
+    .filter(
       (change): change is TemporaryGuestChange =>
         'vmid' in change && (vmids?.includes(change.vmid) ?? true) && (change.home === node || ('sake' in change && change.sake === node)),
     );

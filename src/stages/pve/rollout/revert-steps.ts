@@ -1,8 +1,13 @@
 /** Plans the steps that revert the run's temporary changes when the normal steps do not, for example when a run pauses or is cancelled. */
-import { isChangeForNonNodeMachine, type TemporaryGuestChange, type TemporaryChange } from '../../../model/run/temporary-change.ts';
+import {
+  isAwaitingOfflineServer,
+  isChangeForNonNodeMachine,
+  type TemporaryGuestChange,
+  type TemporaryChange,
+} from '../../../model/run/temporary-change.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
 import { isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
-import type { RunState } from '../../../engine/journal/run-state.ts';
+import type { RunState, StepState } from '../../../engine/journal/run-state.ts';
 import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
 
 /**
@@ -81,13 +86,12 @@ function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone 
  *
  * Balancers and reboot guards are always reverted. HA maintenance and `noout` are only reverted before the node's packages start to change,
  * because afterwards they protect a half-patched or offline node. Stopped guests are started unless their node is in the middle of its
- * upgrade or reboot. Running guests stay where they are until the administrator decides.
+ * upgrade or reboot. The same goes for a server that was taken offline, and for the guests whose disks it stores. Running guests stay where
+ * they are until the administrator decides.
  */
 function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[] {
   const { loans, steps, nodesDone } = state;
-  const changing = new Set(
-    [...steps.values()].flatMap(({ step, status }) => (changesMachine(step) && status !== 'waiting' ? [step.node] : [])),
-  );
+  const changing = new Set([...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.node] : [])));
   for (const { node } of nodesDone) changing.delete(node);
   const stableNodes = listStableNodes(state);
   // If an HA guest must be started again, its node's HA maintenance is ended too, because the HA manager starts no services on a node in
@@ -147,32 +151,35 @@ function isBalancer({ kind }: TemporaryChange): boolean {
 }
 
 const mutatingNodeStepKinds: readonly StepKind[] = ['upgrade', 'protect', 'reboot'];
-const mutatingStageStepPattern = /(^|-)(upgrade|restart)$/;
+const mutatingStageStepPattern = /(^|-)(upgrade|restart)$|^(update-app|settings)$/;
+const rollbackStepKinds: readonly string[] = ['shut-down', 'roll-back', 'start'];
 
-function changesMachine(step: Step): boolean {
-  return isMachineStep(step)
-    ? mutatingStageStepPattern.test(getStepKindWithoutStage(step.kind))
-    : mutatingNodeStepKinds.includes(step.kind);
+/** A node stays out of service until its turn is over. Any other machine can serve between two steps, unless it is being rolled back. */
+function keepsMachineOutOfService({ step, status }: StepState): boolean {
+  if (!isMachineStep(step)) return status !== 'waiting' && mutatingNodeStepKinds.includes(step.kind);
+  const kind = getStepKindWithoutStage(step.kind);
+  return rollbackStepKinds.includes(kind) ? status !== 'done' : status === 'in-flight' && mutatingStageStepPattern.test(kind);
 }
 
 /**
  * Revert steps get IDs that differ from the node's regular steps. Otherwise a resumed run would consider the regular step of the same kind
  * already done.
  */
-function buildRevertStepId(node: string, kind: StepKind): string {
+function buildRevertStepId(node: string, kind: StepKind | 'start-guests'): string {
   return `put-back/${node}/${kind}`;
 }
 
-/** Plans the steps that revert the given temporary changes. Guests return after their node has left HA maintenance. */
+/** Plans the steps that revert the given temporary changes. Guests return after their node has left HA maintenance, and start after the server that stores their disks is back online. */
 export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
-  const nodes = (kind: TemporaryChange['kind']) => [
-    ...new Set(loans.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
+  const awaitingServer = loans.filter((change) => isAwaitingOfflineServer(change, loans));
+  const nodes = (kind: TemporaryChange['kind'], among = loans.filter((change) => !awaitingServer.includes(change))) => [
+    ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
   // Nodes that serve storage to stopped guests are handled first, because those guests cannot start without the storage.
   const servesStorage = (node: string) => Number(loans.some((change) => isStoppedFor(change, node)));
-  const homes = [...new Set(guests.flatMap(nodes))].sort((one, other) => servesStorage(other) - servesStorage(one));
+  const homes = [...new Set(guests.flatMap((kind) => nodes(kind)))].sort((one, other) => servesStorage(other) - servesStorage(one));
   const awaited = [...new Set(loans.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];
   return [
     ...awaited.map((node): Step => ({
@@ -192,6 +199,10 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
     })),
     ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', node, why })),
     ...loans.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
+    // A node may have a return step already, for example to start the server itself.
+    ...nodes('guest-stopped', awaitingServer).map((node): Step => {
+      return { id: buildRevertStepId(node, homes.includes(node) ? 'start-guests' : 'return'), kind: 'return', node, why };
+    }),
     ...nodes('proxlb').map((node): Step => ({ id: buildRevertStepId(node, 'balancer-on'), kind: 'balancer-on', node, why })),
     ...nodes('rebalance').map((node): Step => {
       return { id: buildRevertStepId('cluster', 'balancer-on'), kind: 'balancer-on', balancer: 'ha-manager', node, why };

@@ -1,0 +1,44 @@
+/**
+ * A pause brings a backup or file server back online and starts the guests whose disks it stores. The steps that took the server out of
+ * service must then run again before it is upgraded or restarted.
+ */
+import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
+import type { TemporaryChange } from '../../model/run/temporary-change.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { getMachinePatchSteps } from './turn-steps.ts';
+
+const preparationKinds: readonly string[] = ['quiet', 'shut-guests', 'close'];
+const kindsNeedingPreparation: readonly string[] = [
+  'shut-guests',
+  'close',
+  'snapshot',
+  'upgrade',
+  'dnf-upgrade',
+  'apk-upgrade',
+  'settings',
+  'update-app',
+  'restart',
+];
+
+/** Lists the finished steps that have to run again before this one. */
+export function listStepsToRepeatBefore(next: MachineStep, state: RunState): readonly MachineStep[] {
+  const kind = getStepKindWithoutStage(next.kind);
+  const status = state.steps.get(next.id)?.status;
+  // A pause undoes nothing while an upgrade or restart is under way.
+  const isPending = status === 'waiting' || (status === 'in-flight' && preparationKinds.includes(kind));
+  if (!isPending || !kindsNeedingPreparation.includes(kind)) return [];
+  const finished = getMachinePatchSteps(next.node, state).upgrade.flatMap((step) => {
+    const stepState = state.steps.get(step.id);
+    const isPreparation = preparationKinds.includes(getStepKindWithoutStage(step.kind));
+    return isPreparation && stepState?.status === 'done' ? [{ step, startedAtMs: stepState.startedAtMs }] : [];
+  });
+  const [first] = finished;
+  return first !== undefined && wasBackInServiceSince(next.node, first.startedAtMs, state) ? finished.map(({ step }) => step) : [];
+}
+
+function wasBackInServiceSince(server: string, sinceMs: number, { pauses, loans, returned }: RunState): boolean {
+  if (!pauses.some(({ startedAtMs }) => startedAtMs >= sinceMs)) return false;
+  const isForServer = (change: TemporaryChange): boolean =>
+    (change.kind === 'closed' && change.node === server) || (change.kind === 'guest-stopped' && change.sake === server);
+  return !loans.some(isForServer) || returned.some(({ loan, atMs }) => isForServer(loan) && atMs >= sinceMs);
+}
