@@ -234,8 +234,10 @@ async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy)
     if (!(error instanceof PauseError)) throw error;
     mover.pause = error;
     const deferred = await strategy.finishEarly(listAwaitedMoves(mover));
-    if (deferred === undefined) throw error;
-    return deferred;
+    if (deferred !== undefined) return deferred;
+    // The operations in progress are followed to their end, because the journal would otherwise show their guests in the wrong place.
+    if (listAwaitedMoves(mover).length === 0) throw error;
+    return { done: false, seen: error.reason.what, progress: ['pausing'] };
   }
 }
 
