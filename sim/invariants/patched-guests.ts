@@ -7,7 +7,8 @@ import { isListedForPatching } from './configuration.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 
 export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
-  if (!finished) return undefined;
+  if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
+  // What a cancelled run lists as unfinished does not count, because it says only that the guest was changed, not that it is broken.
   const reported = journal.flatMap(({ event }) => {
     if (event.type === 'warned') return [`${event.subject}: ${event.what}`];
     return event.type === 'node.done'

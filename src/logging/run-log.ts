@@ -177,12 +177,14 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         (event.after !== undefined && listPostRunGuestProblems(event.after, state.loans).length > 0);
       return needsAttention ? warning(text) : info(text);
     }
-    case 'run.abandoned':
+    case 'run.abandoned': {
       if (event.refused !== undefined && event.outstanding.length === 0)
         return warning(`run ended before it patched anything: ${event.refused}`);
+      const remaining = formatRemainingMachineWork((event.unfinished ?? []).map(({ node, left }) => `${node}: ${left.join('; ')}`));
       return event.outstanding.length === 0
-        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone`)
-        : { level: 'err', text: `run cancelled${formatCaller(event)}; undo by hand: ${event.outstanding.join('; ')}` };
+        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone${remaining}`)
+        : { level: 'err', text: `run cancelled${formatCaller(event)}; undo by hand: ${event.outstanding.join('; ')}${remaining}` };
+    }
     default:
       return event satisfies never;
   }

@@ -31,7 +31,7 @@ import {
 import { wasMachineSkippedOrFailed } from '../report/status/machine-rows.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootNotification } from './reboot-message.ts';
-import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
+import { formatMachineCounts, describeFailedMachines, formatRunOutcome } from '../report/status/results.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
 import { formatDrainOutcome, formatMaintenanceDuration, getDrainStatus } from '../report/status/drain-status.ts';
 import { buildDrainReminderNotification, buildNodeDrainedNotification } from './drain-messages.ts';
@@ -116,9 +116,9 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       return {
         ...getNotificationRunFields(state, at),
         kind: 'abandoned',
-        severity: event.outstanding.length === 0 ? 'warning' : 'error',
-        outcome: `${formatDrainOutcome(state) ?? 'cancelled'}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
-        text: state.manualNode === undefined ? 'Updates that were already installed are not rolled back.' : '',
+        severity: event.outstanding.length === 0 && !hasRunFailuresOrHealthProblems(state) ? 'warning' : 'error',
+        outcome: `${[formatDrainOutcome(state) ?? 'cancelled', ...describeFailedMachines(state)].join(', ')}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
+        text: state.manualNode === undefined ? 'Updates that were already installed are not rolled back, unless they broke a guest.' : '',
         facts: toNotificationFacts(
           ...event.outstanding.map((text): NameValuePair => ['undo by hand', text]),
           ...listMachineResultNotificationFacts(state),

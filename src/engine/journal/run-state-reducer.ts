@@ -12,7 +12,7 @@ import {
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
 import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, PlannedStepGroup, StepStateBase } from './run-state.ts';
-import { countResumedPauses } from '../../model/run/hook.ts';
+import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
 
@@ -155,6 +155,7 @@ function reduceEvent(
       const { type, ...call } = event;
       return {
         hooks: [...state.hooks, { ...call, number: state.hooks.length + 1, startedAtMs: at, resumedPauses: countResumedPauses(state) }],
+        loans: state.loans.map((change) => withHookOutcome(change, call)),
       };
     }
     case 'hook.ended': {
@@ -221,7 +222,11 @@ function reduceEvent(
         ...omitUndefined({ after: event.after, unhealthy: event.unhealthy, cves: event.cves }),
       };
     case 'run.abandoned':
-      return { phase: 'abandoned', pauses: closeOpenPauses(state, at), ...omitUndefined({ refused: event.refused }) };
+      return {
+        phase: 'abandoned',
+        pauses: closeOpenPauses(state, at),
+        ...omitUndefined({ refused: event.refused, unfinished: event.unfinished }),
+      };
     default:
       throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);
   }
@@ -298,6 +303,15 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
 function markRebootCalledOff(steps: Map<StepId, StepState>, change: TemporaryChange, isCalledOff: boolean): void {
   const reboot = change.kind === 'osds-stopped' ? steps.get(buildNodeStepId(change.node, 'reboot')) : undefined;
   if (reboot?.status === 'in-flight') steps.set(reboot.step.id, { ...reboot, isCalledOff });
+}
+
+/** Stores the final outcome in a pending "after" command, so that the command line for running it by hand passes the same one. */
+function withHookOutcome(change: TemporaryChange, call: HookCall): TemporaryChange {
+  const { outcome } = call;
+  if (change.kind !== 'hook' || outcome === undefined || outcome === 'paused') return change;
+  return getTemporaryChangeId({ ...change, call }) === getTemporaryChangeId(change)
+    ? { ...change, call: { ...change.call, outcome } }
+    : change;
 }
 
 function withoutChange(changes: readonly TemporaryChange[], change: TemporaryChange): readonly TemporaryChange[] {

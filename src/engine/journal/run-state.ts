@@ -1,6 +1,6 @@
 /** Defines the state of a run, which is derived from its journal, and answers common questions about it. */
 import type { ProgressByStep } from '../../model/run/progress.ts';
-import type { RunEventPayload, StepCrashRecoveryData } from '../../model/run/event.ts';
+import type { RunEventPayload, StepCrashRecoveryData, UnfinishedMachine } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
@@ -60,6 +60,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly cves?: readonly MachineCveResult[];
   /** The reason why the run's plan was not allowed to start, if the run ended for that reason. */
   readonly refused?: string;
+  /** The machines that a cancelled run has left failed or partly patched. */
+  readonly unfinished?: readonly UnfinishedMachine[];
   /** The live progress of running steps. It does not come from the journal and is used only for display. */
   readonly doing?: ProgressByStep;
   /** Present while a user's request to cancel the run is pending. This field is not stored in the journal. */

@@ -125,6 +125,11 @@ export function ignoringCancellation<C extends ControlRequestReader>(context: C)
   return replacingRequest('stop', 'nothing', context);
 }
 
+/** Returns a context for work that must be finished before the run pauses. */
+export function ignoringPause<C extends ControlRequestReader>(context: C): C {
+  return replacingRequest('pause', 'nothing', context);
+}
+
 /** Returns a context for the time before a machine's turn, in which `pause --after-node` takes effect at once. */
 export function betweenMachines<C extends ControlRequestReader>(context: C): C {
   return replacingRequest('pause-between', 'pause', context);

@@ -20,7 +20,8 @@ import { convertErrorToPause } from '../steps/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from './cluster-lock.ts';
 import { RunStartRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
-import { revertAndAbandonRun, executeRevertSteps } from './revert-changes.ts';
+import { revertAndAbandonRun } from './abandon-run.ts';
+import { executeRevertSteps } from './revert-changes.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -102,7 +103,9 @@ export async function executeRun(
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
-    await journal.record({ type: 'run.finished', ...(await concludeRun(context)) });
+    const result = await concludeRun(context);
+    await acknowledgeLateCancellation(context);
+    await journal.record({ type: 'run.finished', ...result });
     return { kind: 'finished', state: journal.state };
   } catch (error) {
     if (error instanceof RunStartRefusedError) return await closeRefusedRun(error, context, options);
@@ -116,6 +119,12 @@ export async function executeRun(
     done.abort();
     await Promise.all([keepAlive, silenceRenewal]);
   }
+}
+
+async function acknowledgeLateCancellation(context: RunContext): Promise<void> {
+  if ((await context.readControlRequest()) !== 'stop') return;
+  const what = 'the run was asked to cancel, but it ends as finished, because only work that a cancellation also completes was left';
+  await context.record({ type: 'warned', subject: context.hosts.own, what, next: '' });
 }
 
 /**
@@ -138,6 +147,8 @@ function createLockLostPause(holder: string): PauseError {
   });
 }
 
+const completeCancellationAdvice = 'to complete the cancellation, run: proxroll cancel';
+
 /** Records in the journal why the run stopped, and reverts the temporary changes that must not stay in place during a pause. */
 async function handleInterruption(error: unknown, context: RunContext, journal: Journal): Promise<RunOutcome> {
   const inFlight = [...context.state().steps.values()].find((step) => step.status === 'in-flight');
@@ -146,17 +157,19 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   if (error instanceof CancelRequestedError) return finishCancellation(context);
   const pause = convertErrorToPause(error, context);
   if (pause === undefined) throw error;
+  const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
+  const cancelAdvice = context.stop.aborted ? completeCancellationAdvice : 'wait for the cancellation to finish, then: proxroll status';
   await context.record({
     type: 'run.paused',
     code: pause.code,
     ...withUndrainAdvice(pause.reason, context.state()),
+    ...((await isCancelRequested()) ? { next: cancelAdvice } : {}),
     ...omitUndefined({
       step: inFlight?.step.id,
       by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,
       votes: await context.runtime.stages.nodes.readVotes(context),
     }),
   });
-  const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
   if (!(await isCancelRequested())) await clearControlRequest(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
   await executeRevertSteps(context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted), context);
@@ -198,7 +211,7 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
       code: 'asked',
       what: 'the cancellation was interrupted',
       seen: cluster,
-      next: 'to complete the cancellation, run: proxroll cancel',
+      next: completeCancellationAdvice,
     });
     return { kind: 'paused', state: context.state() };
   }

@@ -1,72 +1,12 @@
 /** Reverts temporary changes when a run pauses or ends early. */
-import { runQuery } from '../../clients/core/query.ts';
-import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
-import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatUnrevertedChange, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../run-context.ts';
-import {
-  clearControlRequest,
-  ProcessStoppedError,
-  sendControlRequest,
-  sendRefusal,
-  readPauseOrCancelRequestUser,
-  readRefusalReason,
-  ignoringControlRequests,
-} from './control-requests.ts';
-import { isTransientError } from '../steps/transient-errors.ts';
+import type { RunContext } from '../run-context.ts';
+import { ProcessStoppedError, ignoringControlRequests } from './control-requests.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
-import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
-import { endAllDisruptions } from '../safety/disruptions.ts';
-
-/**
- * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
- *
- * @param refusal - The reason why the run was not allowed to start. It is omitted if a user cancelled the run.
- * @throws ProcessStoppedError if this process is stopped first. The next process then reverts the rest.
- */
-export async function revertAndAbandonRun(context: RunContext, refusal?: string): Promise<void> {
-  const { store } = context.runtime.ports;
-  const by = await readPauseOrCancelRequestUser(store);
-  const refused = refusal ?? (await readRefusalReason(store));
-  await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
-  await endAllDisruptions(context, 'cancelled');
-  await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);
-  await removeFinishedUnits(context);
-  await context.record({
-    type: 'run.abandoned',
-    outstanding: context.state().loans.map(formatUnrevertedChange),
-    ...omitUndefined({ by, refused }),
-  });
-  await clearControlRequest(store);
-}
-
-/** Removes this run's finished transient systemd units, which would interfere with the next run. Units that are still running are kept. */
-async function removeFinishedUnits(context: RunContext): Promise<void> {
-  const { run } = context.state();
-  for (const node of context.getClusterState().nodes.filter((candidate) => candidate.host.answered)) {
-    try {
-      const shell = getHostShell(context, node.name);
-      for (const unit of (await runQuery(shell, proxrollUnitsQuery)).filter((name) => name.includes(run))) {
-        const { kind } = await runQuery(shell, unitStateQuery(unit));
-        if (kind === 'succeeded') await stopUnit(shell, unit);
-        if (kind === 'failed') await resetFailedUnit(shell, unit);
-      }
-    } catch (error) {
-      if (!isTransientError(error)) throw error;
-      await context.record({
-        type: 'warned',
-        subject: node.name,
-        what: `temporary systemd units that this run started may still be running on ${node.name}: ${error.message}`,
-        next: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
-      });
-    }
-  }
-}
 
 /** Reverts only the given temporary changes. Guests that are not named in these changes are not moved back. */
 export async function revertTemporaryChanges(changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
@@ -91,6 +31,7 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       if (isResumable && error instanceof ProcessStoppedError) throw error;
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
+      if (pause instanceof PauseError) await recordRevertPrecondition(step, pause, context);
       const remaining = context
         .state()
         .loans.filter(
@@ -108,4 +49,12 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       });
     }
   }
+}
+
+/** The run prints the command that ends HA maintenance, which would do exactly what the disruption gate has just refused. */
+async function recordRevertPrecondition({ kind, node }: Step, { code, reason }: PauseError, context: RunContext): Promise<void> {
+  const maintenance = context.state().loans.find((change) => change.kind === 'ha-maintenance' && change.node === node);
+  if (kind !== 'maintenance-off' || code !== 'reboot.unsafe' || maintenance === undefined) return;
+  const precondition = `make sure that the container that HA will restart is no longer in use (${reason.seen})`;
+  await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node, precondition } });
 }

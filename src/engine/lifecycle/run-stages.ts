@@ -22,13 +22,8 @@ import { isMachineStep } from '../../model/plan/step.ts';
 import { markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
 import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import type { RunContext } from '../run-context.ts';
-import {
-  hasAnyNodeTurnBegun,
-  hasTurnBegun,
-  patchStageMachines,
-  isMachineFinishedOrSkipped,
-  executeMachineStep,
-} from '../machines/machine-turns.ts';
+import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machines/machine-turns.ts';
+import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn-outcome.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';

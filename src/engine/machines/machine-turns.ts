@@ -2,24 +2,30 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
+import { maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { formatDuration } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { getStepKindWithoutStage, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
-import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
 import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from './before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
-import { pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
-import { executeStep } from '../steps/execute-step.ts';
-import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
+import { CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
+import { runOrReturnSkipReason } from '../steps/failures.ts';
+import { finishCancelledTurn } from './cancelled-turns.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
-import { listRemainingWorkNotes } from './remaining-work.ts';
+import {
+  endSuccessfulTurn,
+  executeMachineStep,
+  executeUndoSteps,
+  hasMachineUndoStarted,
+  isMachineFinishedOrSkipped,
+} from './turn-outcome.ts';
+import { isRestartStep, isUnverifiedSinceSnapshot, mustFinishBeforePause, wasVerifiedWithoutRestart } from './turn-progress.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
-import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
+import type { MachinePatchStage } from '../runtime.ts';
 import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
-import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
-import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
-import type { PlannedStepGroup } from '../journal/run-state.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 
@@ -45,6 +51,11 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const errors: unknown[] = [];
   const begin = (machinePlan: MachinePlan) => {
     const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), restarts, context)
+      .catch(async (error: unknown) => {
+        // This does not wait for the other machines, whose upgrades could use up the time in which a rollback is allowed.
+        if (error instanceof CancelRequestedError) await finishCancelledTurn(machinePlan, context);
+        throw withRollbackLimit(error, machinePlan.node, context);
+      })
       .catch((error: unknown) => void errors.push(error))
       .finally(() => running.delete(machinePlan));
     running.set(machinePlan, over);
@@ -63,6 +74,13 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans)
       if (!isMachineFinishedOrSkipped(machinePlan.node, context)) await skipMachine(machinePlan, why, context);
+}
+
+/** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
+function withRollbackLimit(error: unknown, machine: string, context: RunContext): unknown {
+  if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
+  const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
+  return new PauseError('asked', { ...error.draft, seen: `${error.draft.seen}; ${machine} is changed but not verified, and ${limit}` });
 }
 
 /**
@@ -168,7 +186,7 @@ async function runTurn(
   restarts: Semaphore,
   context: RunContext,
 ): Promise<void> {
-  const { node, set } = machinePlan;
+  const { node } = machinePlan;
   if (hasMachineUndoStarted(node, context)) return executeUndoSteps(node, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
@@ -185,32 +203,12 @@ async function runTurn(
     return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
+  if (wasVerifiedWithoutRestart(node, context.state())) await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest });
   await runSteps(rest, restarts, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
-  const rebooted = rest.some(isRestart);
+  const rebooted = rest.some(isRestartStep);
   const restartNotes = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
-  const remainingWork = listRemainingWorkNotes(node, context.state());
-  const ranUpdateCommand = findPlannedUpdateCommand(machinePlan) !== undefined && remainingWork.length === 0;
-  const left = [...remainingWork, ...restartNotes];
-  const hookFailures = await endMachineDisruptions(node, 'success', context);
-  await context.record({
-    type: 'node.done',
-    node,
-    stage: stage.name,
-    packages: set?.changes.length ?? 0,
-    rebooted,
-    ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
-    left: [...hookFailures, ...left],
-    ...(hookFailures.length === 0 ? {} : { failed: true }),
-  });
-}
-
-/** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
-async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
-  const failures = await endTurnDisruptions(machine, outcome, context);
-  const next =
-    'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll loans';
-  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, next }));
+  await endSuccessfulTurn(machinePlan, restartNotes, context);
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */
@@ -219,117 +217,15 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
   try {
     for (const step of steps) {
       // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
-      if (isRestart(step)) release = await restarts.acquire();
+      if (isRestartStep(step)) release = await restarts.acquire();
       const repeated = listStepsToRepeatBefore(step, context.state());
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
       for (const due of [...repeated, step]) {
-        await executeMachineStep(due, context);
+        await executeMachineStep(due, mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context);
         if (isMachineFinishedOrSkipped(step.node, context)) return;
       }
     }
   } finally {
     release?.();
   }
-}
-
-function isRestart({ kind }: MachineStep): boolean {
-  return getStepKindWithoutStage(kind) === 'restart';
-}
-
-/**
- * Executes a step on a machine. If the step fails, the machine is marked as failed and the run continues with the other machines.
- *
- * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
- */
-export async function executeMachineStep(step: MachineStep, context: RunContext): Promise<void> {
-  try {
-    await executeStep(step, context);
-  } catch (error) {
-    await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
-  }
-}
-
-/** Returns true if this machine has already been patched, has failed or was skipped in this run. */
-export function isMachineFinishedOrSkipped(machine: string, context: RunContext): boolean {
-  return context.state().nodesDone.some(({ node }) => node === machine);
-}
-
-/**
- * Handles a failed step on a machine. The machine's stage decides whether to undo its changes, and the run continues with the other
- * machines.
- */
-export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
-  // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
-  const reason = toPauseReason(draft, 'proxroll run');
-  const failure = { code, reason };
-  const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
-    findStage(step, context)?.undo?.(step, failure, context),
-  );
-  if (undo === undefined || 'why' in undo) {
-    const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
-    return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))], context);
-  }
-  const { steps, undone } = undo;
-  await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
-  await executeUndoSteps(step.node, context);
-}
-
-/** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
-export function hasMachineUndoStarted(machine: string, context: RunContext): boolean {
-  return findUndoWave(machine, context) !== undefined;
-}
-
-/**
- * Executes the undo steps that were planned for a failed machine, and then records the machine as finished.
- *
- * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
- */
-export async function executeUndoSteps(machine: string, context: RunContext): Promise<void> {
-  const { steps = [], failed: notes } = findUndoWave(machine, context) ?? {};
-  for (const step of steps.filter(isMachineStep)) {
-    try {
-      await executeStep(step, context);
-    } catch (error) {
-      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(toMachineFailure(machine, error, context).reason)}`;
-      return endFailedTurn(step, [notes?.why ?? '', undoFailure, ...(await listFailureNotes(step, context))], context);
-    }
-  }
-  const [last] = steps.filter(isMachineStep);
-  if (last !== undefined) await endFailedTurn(last, [notes?.why ?? '', notes?.undone ?? ''], context);
-}
-
-function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {
-  return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
-}
-
-/** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
-async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext): Promise<void> {
-  const { node } = step;
-  const changes = context
-    .state()
-    .loans.filter((change) => ['title' in change ? change.title : change.node, 'sake' in change ? change.sake : undefined].includes(node));
-  await revertTemporaryChanges(changes, context);
-  const left = [...notes.filter((text) => text !== ''), ...(await endMachineDisruptions(node, 'failed', context))];
-  await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
-}
-
-function formatCause({ what, seen }: PauseReason): string {
-  return `${what} (${seen})`;
-}
-
-function formatCauseAndAdvice(reason: PauseReason): string {
-  return `${formatCause(reason)}; next: ${reason.next}`;
-}
-
-async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
-  const notes = await runOrReturnSkipReason(
-    step.node,
-    context.runtime,
-    () => findStage(step, context)?.afterFailure?.(step, context) ?? [],
-  );
-  return 'why' in notes ? [notes.why] : notes;
-}
-
-function findStage(step: MachineStep, context: RunContext): MachinePatchStage | undefined {
-  return context.runtime.stages.later.find(({ name }) => name === getStepStageName(step));
 }

@@ -122,11 +122,16 @@ export function endTurnDisruptions(turn: string, outcome: DisruptionOutcome, con
  * and requests to pause or cancel are ignored.
  *
  * @param outcome - The outcome to pass to the hooks. If it is omitted, each hook is told whether the update that it belongs to succeeded.
+ * So is the hook of an update that ended before a cancellation.
  * @throws ProcessStoppedError if this process is stopped.
  */
 export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 'cancelled'): Promise<void> {
   const context = ignoringControlRequests(outer);
-  await warnAboutFailedHooks(await onDisruptionsEnd((turn) => outcome ?? getTurnOutcome(turn, context), context), context);
+  const getOutcome = (turn: string): DisruptionOutcome => {
+    const isFinished = context.state().nodesDone.some(({ node }) => node === turn);
+    return outcome === undefined || (outcome === 'cancelled' && isFinished) ? getTurnOutcome(turn, context) : outcome;
+  };
+  await warnAboutFailedHooks(await onDisruptionsEnd(getOutcome, context), context);
 }
 
 /**

@@ -204,8 +204,21 @@ export type RunEvent =
     }
   /**
    * The run ended early. If `refused` is set, the run was not cancelled by a user; its plan was rejected, and `refused` gives the reason.
+   * `unfinished` is missing if it would be empty, and in journals of 0.4.0 and older.
    */
-  | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
+  | {
+      readonly type: 'run.abandoned';
+      readonly outstanding: readonly string[];
+      readonly unfinished?: readonly UnfinishedMachine[];
+      readonly by?: string;
+      readonly refused?: string;
+    };
+
+/** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
+export interface UnfinishedMachine {
+  readonly node: string;
+  readonly left: readonly string[];
+}
 
 /**
  * The cluster's quorum votes: how many are present, how many are needed, and how many would remain if the node with the most votes failed.

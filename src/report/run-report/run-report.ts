@@ -239,7 +239,7 @@ function buildNodeReport(
     removed: set?.removals ?? [],
     keptBack: set?.keptBack ?? [],
     ...omitUndefined({ kernelBefore: before?.kernel, kernelAfter: restart?.kernel, reboot: restart && toRebootReport(restart) }),
-    left: row.done?.left ?? [],
+    left: row.done?.left ?? getMachineResult(row, state).remaining,
     ...omitUndefined({ planned: nodePlan && buildPlannedTurn(state, nodePlan, earlierRuns) }),
   };
 }

@@ -41,9 +41,10 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   }
   if (findDrainedNode(state)?.node === row.node) return { word: 'drained', what: '', remaining: [] };
   if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
+  const remaining = state.unfinished?.find(({ node }) => node === row.node)?.left ?? [];
   const word = isRunOver(state) ? 'stopped' : status === 'working' ? 'working' : 'paused';
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
-  return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining: [] };
+  return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining };
 }
 
 /** Returns the result of a machine that the run has finished working on. */
@@ -174,15 +175,17 @@ export function formatRunOutcome(state: RunState): string {
     case 'paused':
       return `paused: ${state.paused?.what ?? 'unknown reason'}`;
     case 'abandoned':
-      return `cancelled${rows.length === 0 ? '' : `, ${formatCompletedMachineCounts(rows)}`}`;
+      return ['cancelled', ...describeFailedMachines(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
     case 'finished': {
-      const failed = rows.flatMap(({ done }) => (done?.failed === true ? [done.node] : []));
-      const failures =
-        failed.length === 0 ? [] : [`${failed.length > 3 ? pluralize(failed.length, 'machine') : formatList(failed)} failed`];
+      const failed = listFailedMachines(state);
       const others = (state.unhealthy ?? []).map(({ subject }) => subject).filter((subject) => !failed.includes(subject));
       const unhealthy =
         others.length === 0 ? [] : [`${others.length > 3 ? pluralize(others.length, 'machine') : formatList(others)} not healthy`];
-      const texts = [...failures, ...unhealthy, ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome])];
+      const texts = [
+        ...describeFailedMachines(state),
+        ...unhealthy,
+        ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome]),
+      ];
       if (texts.length > 0) return texts.join(', ');
       const isAllUpToDate =
         (state.plan?.left ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
@@ -191,6 +194,16 @@ export function formatRunOutcome(state: RunState): string {
     default:
       return state.phase satisfies never;
   }
+}
+
+function listFailedMachines(state: RunState): readonly string[] {
+  return buildMachineStatusRows(state).flatMap(({ done }) => (done?.failed === true ? [done.node] : []));
+}
+
+/** Returns a phrase such as `ct 111 (shop) failed`, unless no machine has failed. */
+export function describeFailedMachines(state: RunState): readonly string[] {
+  const failed = listFailedMachines(state);
+  return failed.length === 0 ? [] : [`${failed.length > 3 ? pluralize(failed.length, 'machine') : formatList(failed)} failed`];
 }
 
 /** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */

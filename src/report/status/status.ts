@@ -201,5 +201,6 @@ export function buildRunStatusJson(state: RunState, nowMs?: number, earlierRuns:
     loans: buildTemporaryChangesJson(state),
     warnings: state.warnings,
     ...(state.unhealthy === undefined ? {} : { unhealthy: state.unhealthy }),
+    ...omitUndefined({ unfinished: state.unfinished }),
   };
 }

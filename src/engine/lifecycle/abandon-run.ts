@@ -1,0 +1,68 @@
+/** Ends a run that was cancelled or refused. */
+import { runQuery } from '../../clients/core/query.ts';
+import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { formatUnrevertedChange } from '../../model/run/temporary-change.ts';
+import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
+import { finishCancelledTurns } from '../machines/cancelled-turns.ts';
+import { getHostShell, type RunContext } from '../run-context.ts';
+import { endAllDisruptions } from '../safety/disruptions.ts';
+import { isTransientError } from '../steps/transient-errors.ts';
+import {
+  clearControlRequest,
+  sendControlRequest,
+  sendRefusal,
+  readPauseOrCancelRequestUser,
+  readRefusalReason,
+} from './control-requests.ts';
+import { executeRevertSteps } from './revert-changes.ts';
+import { listUnfinishedMachines } from './unfinished-work.ts';
+
+/**
+ * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
+ *
+ * @param refusal - The reason why the run was not allowed to start. It is omitted if a user cancelled the run.
+ * @throws ProcessStoppedError if this process is stopped first. The next process then reverts the rest.
+ */
+export async function revertAndAbandonRun(context: RunContext, refusal?: string): Promise<void> {
+  const { store } = context.runtime.ports;
+  const by = await readPauseOrCancelRequestUser(store);
+  const refused = refusal ?? (await readRefusalReason(store));
+  await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
+  const revertChanges = () => executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
+  await finishCancelledTurns(revertChanges, context);
+  const unfinished = await listUnfinishedMachines(context);
+  await endAllDisruptions(context, 'cancelled');
+  await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);
+  await removeFinishedUnits(context);
+  await context.record({
+    type: 'run.abandoned',
+    outstanding: context.state().loans.map(formatUnrevertedChange),
+    ...(unfinished.length === 0 ? {} : { unfinished }),
+    ...omitUndefined({ by, refused }),
+  });
+  await clearControlRequest(store);
+}
+
+/** Removes this run's finished transient systemd units, which would interfere with the next run. Units that are still running are kept. */
+async function removeFinishedUnits(context: RunContext): Promise<void> {
+  const { run } = context.state();
+  for (const node of context.getClusterState().nodes.filter((candidate) => candidate.host.answered)) {
+    try {
+      const shell = getHostShell(context, node.name);
+      for (const unit of (await runQuery(shell, proxrollUnitsQuery)).filter((name) => name.includes(run))) {
+        const { kind } = await runQuery(shell, unitStateQuery(unit));
+        if (kind === 'succeeded') await stopUnit(shell, unit);
+        if (kind === 'failed') await resetFailedUnit(shell, unit);
+      }
+    } catch (error) {
+      if (!isTransientError(error)) throw error;
+      await context.record({
+        type: 'warned',
+        subject: node.name,
+        what: `temporary systemd units that this run started may still be running on ${node.name}: ${error.message}`,
+        next: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
+      });
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** Describes the state in which a cancelled run leaves the nodes and machines that it has worked on. */
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
+import { listRemainingMachineWork, type UnfinishedMachine } from '../../model/run/event.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
+import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
+import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../machines/turn-progress.ts';
+import type { RunContext } from '../run-context.ts';
+
+export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
+  const state = context.state();
+  const isInterrupted = ({ node }: { readonly node: string }) => !isMachineFinishedOrSkipped(node, context);
+  const nodes = (state.plan?.tracks ?? []).filter(isInterrupted).map(({ node }) => ({ node, left: describeInterruptedNode(node, state) }));
+  const machines = await Promise.all(
+    (state.plan?.machines ?? [])
+      .filter(isInterrupted)
+      .map(async (machinePlan) => ({ node: machinePlan.node, left: await describeInterruptedMachine(machinePlan, context) })),
+  );
+  const finished = state.nodesDone.map((done) => ({ node: done.node, left: listRemainingMachineWork(done) }));
+  return [...finished, ...nodes, ...machines].filter(({ left }) => left.length > 0);
+}
+
+function describeInterruptedNode(node: string, { steps, waves }: RunState): readonly string[] {
+  const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => steps.get(buildNodeStepId(node, kind))?.status;
+  const reboot = getStatus('reboot');
+  if (getStatus('upgrade') === 'in-flight') return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
+  if (reboot === 'in-flight') return ['its reboot was not completed; next: check the node, then: proxroll run'];
+  if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
+  if (getStatus('upgrade') !== 'done') return [];
+  if (reboot === 'waiting') return ['upgraded, but not rebooted; next: proxroll run'];
+  const isVerified =
+    waves.some(({ wave }) => wave === `after:${node}`) && getStatus('rejoin') !== 'waiting' && getStatus('rejoin') !== 'in-flight';
+  return isVerified ? [] : ['upgraded, but not verified; next: proxroll check'];
+}
+
+async function describeInterruptedMachine(machinePlan: MachinePlan, context: RunContext): Promise<readonly string[]> {
+  const { node } = machinePlan;
+  const state = context.state();
+  const steps = listTurnSteps(node, state);
+  const [first] = steps;
+  if (first === undefined) return [];
+  const unfinished = steps.filter((step) => getStepStatus(step, state) !== 'done');
+  const changes = hasMachineChanged(node, state)
+    ? [
+        ...unfinished.flatMap((step) => describeUnfinishedStep(step, state)),
+        ...(await listRestartNotesAfterCancellation(machinePlan, context)),
+      ]
+    : [];
+  const keepsSnapshot = unfinished.some((step) => isStepOfKind(step, 'drop-snapshot'));
+  return [...changes, ...(keepsSnapshot ? await listFailureNotes(first, context) : [])];
+}
+
+function describeUnfinishedStep(step: MachineStep, state: RunState): readonly string[] {
+  const hasBegun = getStepStatus(step, state) === 'in-flight';
+  if (isStepOfKind(step, 'update-app')) return [hasBegun ? 'its update command was not completed' : 'its update command was not run'];
+  if (isUpgradeStep(step)) return ['its upgrade was not completed'];
+  if (isRestartStep(step) && hasBegun) return ['its restart was not completed'];
+  return isStepOfKind(step, 'prove') ? ['it was not verified'] : [];
+}

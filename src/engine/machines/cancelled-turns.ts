@@ -1,0 +1,115 @@
+/**
+ * Finishes the turns that a cancellation has interrupted. A machine that was changed is brought back into service and verified without any
+ * further upgrade or restart, and is rolled back if it is broken.
+ */
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { CancelRequestedError, ignoringControlRequests } from '../lifecycle/control-requests.ts';
+import type { RunContext } from '../run-context.ts';
+import { findStepHandler } from '../steps/step-limits.ts';
+import { listPendingRestartNotes } from './late-restart.ts';
+import {
+  endSuccessfulTurn,
+  executeMachineStep,
+  executeUndoSteps,
+  findStage,
+  hasMachineUndoStarted,
+  isMachineFinishedOrSkipped,
+} from './turn-outcome.ts';
+import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from './turn-progress.ts';
+import { isGuestRestartDeferredToNodeReboot } from './turn-steps.ts';
+
+/**
+ * Finishes all interrupted turns, and calls `revertChanges` in between. A storage server is verified before the guests that use it are
+ * started, whereas a guest that the run may have stopped can only be verified afterwards.
+ *
+ * @throws ProcessStoppedError if this process is stopped.
+ */
+export async function finishCancelledTurns(revertChanges: () => Promise<void>, context: RunContext): Promise<void> {
+  const machines = context.state().plan?.machines ?? [];
+  const late = machines.filter(
+    ({ node }) =>
+      !hasMachineUndoStarted(node, context) && (isGuestRestartDeferredToNodeReboot(node, context.state()) || isStoppedByRun(node, context)),
+  );
+  const finishAll = async (machinePlans: readonly MachinePlan[]): Promise<void> => {
+    const results = await Promise.allSettled(machinePlans.map((machinePlan) => finishCancelledTurn(machinePlan, context)));
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  };
+  await finishAll(machines.filter((machinePlan) => !late.includes(machinePlan)));
+  await revertChanges();
+  await finishAll(late);
+}
+
+/**
+ * Does what is still owed to one machine. It may be called repeatedly, because steps that are done are skipped.
+ *
+ * @throws ProcessStoppedError if this process is stopped.
+ */
+export async function finishCancelledTurn(machinePlan: MachinePlan, context: RunContext): Promise<void> {
+  const { node } = machinePlan;
+  const steps = listTurnSteps(node, context.state());
+  // A later release may have planned steps that this one does not know.
+  const isUnknown = steps.some((step) => findStepHandler(step, context.runtime.stages) === undefined);
+  if (isUnknown || isMachineFinishedOrSkipped(node, context)) return;
+  try {
+    if (hasMachineUndoStarted(node, context)) return await executeUndoSteps(node, ignoringControlRequests(context));
+    for (const step of steps) if (isChangeUnderWay(step, context)) await followStep(step, context);
+    if (!isMachineFinishedOrSkipped(node, context)) await verifyAndCleanUp(machinePlan, steps, ignoringControlRequests(context));
+  } catch (error) {
+    if (!(error instanceof PauseError)) throw error;
+    const { what, seen } = error.reason;
+    await context.record({ type: 'warned', subject: node, what: `${what} (${seen})`, next: `check ${node} by hand` });
+  }
+}
+
+function isChangeUnderWay(step: MachineStep, context: RunContext): boolean {
+  const isChange = isUpgradeStep(step) || isRestartStep(step) || isStepOfKind(step, 'snapshot');
+  return isChange && getStepStatus(step, context.state()) === 'in-flight';
+}
+
+/** Waits for the end of a change that an earlier process began. The pending request keeps the step from making another attempt. */
+async function followStep(step: MachineStep, context: RunContext): Promise<void> {
+  try {
+    await executeMachineStep(step, context);
+  } catch (error) {
+    if (!(error instanceof CancelRequestedError)) throw error;
+  }
+}
+
+async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly MachineStep[], context: RunContext): Promise<void> {
+  const { node } = machinePlan;
+  const isDone = (step: MachineStep) => getStepStatus(step, context.state()) === 'done';
+  const executeAll = async (selected: readonly MachineStep[]): Promise<boolean> => {
+    for (const step of selected) {
+      await executeMachineStep(step, context);
+      if (isMachineFinishedOrSkipped(node, context)) return false;
+    }
+    return true;
+  };
+  const hasSnapshot = steps.some((step) => isStepOfKind(step, 'snapshot') && isDone(step));
+  const snapshotRemoval = steps.filter((step) => hasSnapshot && isStepOfKind(step, 'drop-snapshot'));
+  if (!hasMachineChanged(node, context.state())) return void (await executeAll(snapshotRemoval));
+  const verification = steps.find((step) => isStepOfKind(step, 'prove'));
+  // A guest that is down would look broken, and be rolled back for nothing.
+  if (verification === undefined || isStoppedByRun(node, context)) return;
+  const restoresService = (step: MachineStep) => findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true;
+  if (!(await executeAll(steps.filter((step) => step === verification || restoresService(step))))) return;
+  // The restart is the real test of the upgrade, so the snapshot stays until then.
+  if ((await listRestartNotesAfterCancellation(machinePlan, context)).length > 0 || !(await executeAll(snapshotRemoval))) return;
+  if (steps.filter((step) => isUpgradeStep(step) || isRestartStep(step)).every(isDone)) await endSuccessfulTurn(machinePlan, [], context);
+}
+
+/** The machine is asked even if its restart step has not run, because its node's reboot may have restarted it. */
+export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan, context: RunContext): Promise<readonly string[]> {
+  const steps = listTurnSteps(machinePlan.node, context.state());
+  const stage = steps[0] && findStage(steps[0], context);
+  const wasRestarted = steps.some((step) => isRestartStep(step) && getStepStatus(step, context.state()) === 'done');
+  return stage === undefined || wasRestarted ? [] : listPendingRestartNotes(machinePlan, stage, context);
+}
+
+function isStoppedByRun(machine: string, context: RunContext): boolean {
+  const vmid = listTurnSteps(machine, context.state())[0]?.guest?.vmid;
+  return vmid !== undefined && listVmidsAwaitingStart(context.state().loans).includes(vmid);
+}

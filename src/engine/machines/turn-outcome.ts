@@ -1,0 +1,143 @@
+/** Ends a machine's turn, either as a success or, after a step has failed, by undoing its changes. */
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
+import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
+import type { PlannedStepGroup } from '../journal/run-state.ts';
+import { ignoringPause } from '../lifecycle/control-requests.ts';
+import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
+import type { RunContext } from '../run-context.ts';
+import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
+import { endTurnDisruptions } from '../safety/disruptions.ts';
+import { executeStep } from '../steps/execute-step.ts';
+import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
+import { listRemainingWorkNotes } from './remaining-work.ts';
+import { isRestartStep } from './turn-progress.ts';
+import { getMachinePatchSteps } from './turn-steps.ts';
+
+export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly string[], context: RunContext): Promise<void> {
+  const { node, stage, set } = machinePlan;
+  const rebooted = getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
+  const remainingWork = listRemainingWorkNotes(node, context.state());
+  const ranUpdateCommand = findPlannedUpdateCommand(machinePlan) !== undefined && remainingWork.length === 0;
+  const left = [...remainingWork, ...restartNotes];
+  const hookFailures = await endMachineDisruptions(node, 'success', context);
+  await context.record({
+    type: 'node.done',
+    node,
+    stage,
+    packages: set?.changes.length ?? 0,
+    rebooted,
+    ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
+    left: [...hookFailures, ...left],
+    ...(hookFailures.length === 0 ? {} : { failed: true }),
+  });
+}
+
+/** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
+async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
+  const failures = await endTurnDisruptions(machine, outcome, context);
+  const next =
+    'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll loans';
+  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, next }));
+}
+
+/**
+ * Executes a step on a machine. If the step fails, the machine is marked as failed and the run continues with the other machines.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
+ */
+export async function executeMachineStep(step: MachineStep, context: RunContext): Promise<void> {
+  try {
+    await executeStep(step, context);
+  } catch (error) {
+    await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
+  }
+}
+
+/** Returns true if this machine has already been patched, has failed or was skipped in this run. */
+export function isMachineFinishedOrSkipped(machine: string, context: RunContext): boolean {
+  return context.state().nodesDone.some(({ node }) => node === machine);
+}
+
+/**
+ * Handles a failed step on a machine. The machine's stage decides whether to undo its changes, and the run continues with the other
+ * machines.
+ */
+export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
+  // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
+  const reason = toPauseReason(draft, 'proxroll run');
+  const failure = { code, reason };
+  const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
+    findStage(step, context)?.undo?.(step, failure, context),
+  );
+  if (undo === undefined || 'why' in undo) {
+    const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
+    return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))], context);
+  }
+  const { steps, undone } = undo;
+  await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
+  await executeUndoSteps(step.node, context);
+}
+
+/** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
+export function hasMachineUndoStarted(machine: string, context: RunContext): boolean {
+  return findUndoWave(machine, context) !== undefined;
+}
+
+/**
+ * Executes the undo steps that were planned for a failed machine, and then records the machine as finished.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
+ */
+export async function executeUndoSteps(machine: string, context: RunContext): Promise<void> {
+  const { steps = [], failed: notes } = findUndoWave(machine, context) ?? {};
+  for (const step of steps.filter(isMachineStep)) {
+    try {
+      // A pause would leave the machine broken, and could use up the time in which a rollback is allowed.
+      await executeStep(step, ignoringPause(context));
+    } catch (error) {
+      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(toMachineFailure(machine, error, context).reason)}`;
+      return endFailedTurn(step, [notes?.why ?? '', undoFailure, ...(await listFailureNotes(step, context))], context);
+    }
+  }
+  const [last] = steps.filter(isMachineStep);
+  if (last !== undefined) await endFailedTurn(last, [notes?.why ?? '', notes?.undone ?? ''], context);
+}
+
+function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {
+  return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
+}
+
+/** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
+async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext): Promise<void> {
+  const { node } = step;
+  const changes = context
+    .state()
+    .loans.filter((change) => ['title' in change ? change.title : change.node, 'sake' in change ? change.sake : undefined].includes(node));
+  await revertTemporaryChanges(changes, context);
+  const left = [...notes.filter((text) => text !== ''), ...(await endMachineDisruptions(node, 'failed', context))];
+  await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
+}
+
+function formatCause({ what, seen }: PauseReason): string {
+  return `${what} (${seen})`;
+}
+
+function formatCauseAndAdvice(reason: PauseReason): string {
+  return `${formatCause(reason)}; next: ${reason.next}`;
+}
+
+/** Describes what the stage leaves in place for a machine whose turn was not completed, such as its snapshot. */
+export async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  const notes = await runOrReturnSkipReason(
+    step.node,
+    context.runtime,
+    () => findStage(step, context)?.afterFailure?.(step, context) ?? [],
+  );
+  return 'why' in notes ? [notes.why] : notes;
+}
+
+export function findStage(step: MachineStep, context: RunContext): MachinePatchStage | undefined {
+  return context.runtime.stages.later.find(({ name }) => name === getStepStageName(step));
+}

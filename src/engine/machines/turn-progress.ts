@@ -1,0 +1,58 @@
+/** Reads from the journal how far a machine's turn has got, and what a pause or a cancellation must therefore not leave undone. */
+import { getStepKindWithoutStage, type MachineStep, type Step } from '../../model/plan/step.ts';
+import type { RunState, StepState } from '../journal/run-state.ts';
+import { getMachinePatchSteps } from './turn-steps.ts';
+
+type TurnState = Pick<RunState, 'waves' | 'steps'>;
+
+const upgradeKinds: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'];
+
+export function isStepOfKind({ kind }: Step, ...kinds: readonly string[]): boolean {
+  return kinds.includes(getStepKindWithoutStage(kind));
+}
+
+export function isRestartStep(step: Step): boolean {
+  return isStepOfKind(step, 'restart');
+}
+
+export function isUpgradeStep(step: Step): boolean {
+  return isStepOfKind(step, ...upgradeKinds);
+}
+
+export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['status'] {
+  return steps.get(id)?.status ?? 'waiting';
+}
+
+export function listTurnSteps(machine: string, state: TurnState): readonly MachineStep[] {
+  const { upgrade, rest } = getMachinePatchSteps(machine, state);
+  return [...upgrade, ...rest];
+}
+
+/** Returns true once an upgrade, an update command or a restart has begun. Each of them can break the machine. */
+export function hasMachineChanged(machine: string, state: TurnState): boolean {
+  return listTurnSteps(machine, state).some(
+    (step) => (isUpgradeStep(step) || isRestartStep(step)) && getStepStatus(step, state) !== 'waiting',
+  );
+}
+
+export function isUnverifiedSinceSnapshot(machine: string, state: TurnState): boolean {
+  const isDone = (kind: string) =>
+    listTurnSteps(machine, state).some((step) => isStepOfKind(step, kind) && getStepStatus(step, state) === 'done');
+  return isDone('snapshot') && hasMachineChanged(machine, state) && !isDone('prove');
+}
+
+/**
+ * Returns true for the steps that follow a machine's last upgrade and restart. A pause there would leave a broken machine unnoticed, and
+ * could use up the time in which a rollback is allowed.
+ */
+export function mustFinishBeforePause(step: MachineStep, state: TurnState): boolean {
+  const isAfterUpgrade = getMachinePatchSteps(step.node, state).rest.some(({ id }) => id === step.id);
+  return isAfterUpgrade && !isRestartStep(step) && hasMachineChanged(step.node, state);
+}
+
+/** Returns true if a cancellation has verified the machine ahead of its restart. If the run is resumed after all, that must be repeated. */
+export function wasVerifiedWithoutRestart(machine: string, state: TurnState): boolean {
+  const { rest } = getMachinePatchSteps(machine, state);
+  const isDone = (step: Step) => getStepStatus(step, state) === 'done';
+  return rest.some((step) => isRestartStep(step) && !isDone(step)) && rest.some((step) => !isRestartStep(step) && isDone(step));
+}

@@ -1,0 +1,17 @@
+intent: A guest that its update command breaks must be verified and rolled back although the run was cancelled
+world: three-nodes
+due: []
+guests:
+  120:
+    name: shop
+    on: pve2
+    config: { agent: "1" }
+    inside:
+      pending: [ { name: curl, from: "1", to: "2" } ]
+      services: [ nginx.service ]
+      update-command: { for: 2m, breaks: [ nginx.service ] }
+config: { guests: { patch: { 120: { name: shop, snapshot: true, update: update } } } }
+do: [ { when: +30s after guests/vm 120 (shop)/update-app started, person: stops } ]
+expect:
+  run: abandoned
+  guests: { 120: { interruptions: 1 }, each: { running: true, at-home: true } }

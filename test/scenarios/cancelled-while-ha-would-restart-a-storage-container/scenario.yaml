@@ -1,0 +1,11 @@
+intent: A cancelled run must not offer the command that ends HA maintenance without a warning if the gate has refused it
+world: three-nodes
+due: [ pve2 ]
+storages: { tank: { type: nfs, served-by: 110 } }
+guests:
+  110: { name: files, kind: lxc, on: pve2, ha: { state: started } }
+  111: { name: late, on: pve3, storage: tank, status: stopped }
+do:
+  - { when: package libc6 changes on pve2, person: starts-guest, guest: 111 }
+  - { when: +5s after package libc6 changes on pve2, person: stops }
+expect: { run: abandoned, nodes: { pve2: { maintenance: true } }, guests: { each: { running: true } } }
