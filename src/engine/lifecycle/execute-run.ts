@@ -149,6 +149,14 @@ function createLockLostPause(holder: string): PauseError {
 
 const completeCancellationAdvice = 'to complete the cancellation, run: proxroll cancel';
 
+/** A run that is being cancelled cannot be resumed, but the problem that interrupted it may still need the repair that its pause advises. */
+function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): string {
+  if (context.stop.aborted) return completeCancellationAdvice;
+  const needsRepair = code !== 'asked' && code !== 'window.closed';
+  const advice = needsRepair ? reason.next.replace(/proxroll (resume|undrain).*$/, 'proxroll status') : 'proxroll status';
+  return `the run is being cancelled; afterwards: ${advice}`;
+}
+
 /** Records in the journal why the run stopped, and reverts the temporary changes that must not stay in place during a pause. */
 async function handleInterruption(error: unknown, context: RunContext, journal: Journal): Promise<RunOutcome> {
   const inFlight = [...context.state().steps.values()].find((step) => step.status === 'in-flight');
@@ -158,12 +166,11 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   const pause = convertErrorToPause(error, context);
   if (pause === undefined) throw error;
   const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
-  const cancelAdvice = context.stop.aborted ? completeCancellationAdvice : 'wait for the cancellation to finish, then: proxroll status';
   await context.record({
     type: 'run.paused',
     code: pause.code,
     ...withUndrainAdvice(pause.reason, context.state()),
-    ...((await isCancelRequested()) ? { next: cancelAdvice } : {}),
+    ...((await isCancelRequested()) ? { next: getAdviceDuringCancellation(pause, context) } : {}),
     ...omitUndefined({
       step: inFlight?.step.id,
       by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,

@@ -2,6 +2,7 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
+import { getMachineSettings } from '../../config/machine-settings.ts';
 import { maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -54,7 +55,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
       .catch(async (error: unknown) => {
         // This does not wait for the other machines, whose upgrades could use up the time in which a rollback is allowed.
         if (error instanceof CancelRequestedError) await finishCancelledTurn(machinePlan, context);
-        throw withRollbackLimit(error, machinePlan.node, context);
+        throw withRollbackLimit(error, machinePlan, context);
       })
       .catch((error: unknown) => void errors.push(error))
       .finally(() => running.delete(machinePlan));
@@ -77,8 +78,9 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
 }
 
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
-function withRollbackLimit(error: unknown, machine: string, context: RunContext): unknown {
+function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
   if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
+  if (step === undefined || getMachineSettings(context.runtime.config, step).snapshot !== true) return error;
   const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
   return new PauseError('asked', { ...error.draft, seen: `${error.draft.seen}; ${machine} is changed but not verified, and ${limit}` });
 }
