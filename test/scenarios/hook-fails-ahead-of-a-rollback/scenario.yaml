@@ -17,7 +17,7 @@ config:
   guests: { patch: { 120: { name: wiki, snapshot: true, update: update } } }
   hooks: { pool: { for: guests, before: /usr/local/sbin/note, after: /usr/local/sbin/note } }
 do:
-  - { when: guests/ct 120 (wiki)/update-app started, person: pauses }
+  - { when: +10s after guests/ct 120 (wiki)/prove started, person: terminates }
   - when: +1m after run paused
     person: edits-config
     config:
