@@ -55,6 +55,7 @@ function describeUnfinishedStep(step: MachineStep, state: RunState): readonly st
   const hasBegun = getStepStatus(step, state) === 'in-flight';
   if (isStepOfKind(step, 'update-app')) return [hasBegun ? 'its update command was not completed' : 'its update command was not run'];
   if (isUpgradeStep(step)) return ['its upgrade was not completed'];
+  if (isStepOfKind(step, 'settings')) return ['the settings that its upgrade changed were not applied'];
   if (isRestartStep(step) && hasBegun) return ['its restart was not completed'];
   return isStepOfKind(step, 'prove') ? ['it was not verified'] : [];
 }

@@ -10,6 +10,7 @@ import { CancelRequestedError, ignoringControlRequests } from '../lifecycle/cont
 import type { RunContext } from '../run-context.ts';
 import { findStepHandler } from '../steps/step-limits.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
+import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
   endSuccessfulTurn,
   executeMachineStep,
@@ -94,11 +95,15 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
   const verification = steps.find((step) => isStepOfKind(step, 'prove'));
   // A guest that is down would look broken, and be rolled back for nothing.
   if (verification === undefined || isStoppedByRun(node, context)) return;
-  const restoresService = (step: MachineStep) => findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true;
+  // A pause has brought a server back online, and a step that needs it offline would then cut off its clients.
+  const restoresService = (step: MachineStep) =>
+    findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true &&
+    listStepsToRepeatBefore(step, context.state()).length === 0;
   if (!(await executeAll(steps.filter((step) => step === verification || restoresService(step))))) return;
   // The restart is the real test of the upgrade, so the snapshot stays until then.
   if ((await listRestartNotesAfterCancellation(machinePlan, context)).length > 0 || !(await executeAll(snapshotRemoval))) return;
-  if (steps.filter((step) => isUpgradeStep(step) || isRestartStep(step)).every(isDone)) await endSuccessfulTurn(machinePlan, [], context);
+  if (steps.filter((step) => isUpgradeStep(step) || isStepOfKind(step, 'settings', 'restart')).every(isDone))
+    await endSuccessfulTurn(machinePlan, [], context);
 }
 
 /** The machine is asked even if its restart step has not run, because its node's reboot may have restarted it. */

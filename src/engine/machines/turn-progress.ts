@@ -42,12 +42,12 @@ export function isUnverifiedSinceSnapshot(machine: string, state: TurnState): bo
 }
 
 /**
- * Returns true for the steps that follow a machine's last upgrade and restart. A pause there would leave a broken machine unnoticed, and
+ * Returns true for the steps that lead from a guest's last upgrade or restart to its verification, if it has a snapshot. A pause there
  * could use up the time in which a rollback is allowed.
  */
 export function mustFinishBeforePause(step: MachineStep, state: TurnState): boolean {
   const isAfterUpgrade = getMachinePatchSteps(step.node, state).rest.some(({ id }) => id === step.id);
-  return isAfterUpgrade && !isRestartStep(step) && hasMachineChanged(step.node, state);
+  return isAfterUpgrade && !isRestartStep(step) && isUnverifiedSinceSnapshot(step.node, state);
 }
 
 /** Returns true if a cancellation has verified the machine ahead of its restart. If the run is resumed after all, that must be repeated. */

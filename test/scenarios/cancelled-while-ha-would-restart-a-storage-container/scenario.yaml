@@ -5,6 +5,7 @@ storages: { tank: { type: nfs, served-by: 110 } }
 guests:
   110: { name: files, kind: lxc, on: pve2, ha: { state: started } }
   111: { name: late, on: pve3, storage: tank, status: stopped }
+ha: { rules: [{ services: ['ct:110'], nodes: [pve1, pve2, pve3], priorities: { pve2: 2, pve1: 1, pve3: 1 } }] }
 do:
   - { when: package libc6 changes on pve2, person: starts-guest, guest: 111 }
   - { when: +5s after package libc6 changes on pve2, person: stops }
