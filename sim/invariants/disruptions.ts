@@ -16,7 +16,17 @@ export function listDisruptions(history: RunHistory): readonly Disruption[] {
   const { commands } = history.world.log;
   return commands
     .filter((command, index) => isDisruptive(command, commands.slice(0, index), commands.slice(index + 1)))
+    .filter((command) => !isShutdownForRollback(command, history))
     .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
+}
+
+/** No rollback follows the shutdown if the snapshot has become too old meanwhile, which a jump of the clock can cause without warning. */
+function isShutdownForRollback({ action, machine, atMs }: TimedWorldCommand, { journal }: RunHistory): boolean {
+  if (action !== 'shutdown') return false;
+  const last = journal
+    .filter((entry) => entry.atMs <= atMs && entry.event.type === 'step.started' && entry.event.step.includes(`/${machine}/`))
+    .at(-1)?.event;
+  return last?.type === 'step.started' && last.step.endsWith('/shut-down');
 }
 
 function isDisruptive(command: TimedWorldCommand, earlier: readonly TimedWorldCommand[], later: readonly TimedWorldCommand[]): boolean {
