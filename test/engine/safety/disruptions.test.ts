@@ -256,16 +256,25 @@ for (const [state, outcome] of [
 
 for (const [outcome, told] of [
   ['paused', 'paused'],
-  ['cancelled', 'cancelled'],
+  ['cancelled', 'failed'],
   [undefined, 'failed'],
 ] as const)
-  test(`tells the hooks of the machines, but not of the run, "${told}" when the run ends that way, and warns if one fails`, async () => {
+  test(`tells only the hook of a failed machine "${told}" when the run is ${outcome ?? 'finished'}, and warns if it fails`, async () => {
     const harness = await createDisruptedRun({ hooks: { run: aroundRun, nodes: { ...aroundNodes, after: fail } } });
     await harness.record(done('pve2', { failed: true }));
     await harness.drive(harness.request('cancel'));
     await harness.drive(endAllDisruptions(harness.context, outcome));
     assert.deepEqual([harness.listEvents('warned').length, takeActions(harness)], [1, [`after pve2 ${told}`]]);
   });
+
+test('tells only the hooks of unfinished turns that the run was cancelled', async () => {
+  const { harness, begin } = await createRun({ hooks: { nodes: aroundNodes } });
+  for (const node of ['pve2', 'pve3']) await begin(nodeStep('upgrade', node));
+  await harness.record(done('pve2'), done('nas'));
+  takeActions(harness);
+  await harness.drive(endAllDisruptions(harness.context, 'cancelled'));
+  assert.deepEqual(takeActions(harness), ['after pve3 cancelled', 'after pve2 success']);
+});
 
 test('a drained node ends all silences, and only the hooks of the guests that run elsewhere', async () => {
   const harness = await createDisruptedRun({ alertmanager, hooks: { nodes: aroundNodes, guests: aroundGuests } });

@@ -5,7 +5,8 @@ import { formatGuestInterruption, formatGuestLocation, computeMigrationTotals } 
 import { listUnfinishedWorkInReport, formatPlannedNodeUpdate } from '../../../src/report/run-report/sections.ts';
 import { formatRunReport } from '../../../src/report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../../src/report/run-report/run-report.ts';
-import { formatRunStatus } from '../../../src/report/status/status.ts';
+import { buildRunStatusJson, formatRunStatus } from '../../../src/report/status/status.ts';
+import { buildJournalEventNotification } from '../../../src/notifications/run-messages.ts';
 import { buildStepDurationStats } from '../../../src/report/estimates/step-durations.ts';
 import { buildMessages } from '../../notifications/message-fixtures.ts';
 import { at, began, toJournalEntries, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../run-fixtures.ts';
@@ -379,4 +380,17 @@ test('does not report a reboot that was called off after its OSDs had stopped', 
   assert.match(formatRunReport(cancelled, wide), /pve2 +stopped at reboot, 3 of 7 steps done, packages installed, not rebooted\n/);
   const retried = report([...calledOff, [300, resumed], [310, { type: 'loan.taken', loan }], cancel]);
   assert.match(formatRunReport(retried, wide), /pve2 +stopped at reboot, .*, not back from its reboot as of 04:06\n/);
+});
+
+test('shows what a cancelled run has left unfinished in the report, the status and the notification', () => {
+  const unfinished = [{ node: 'pve2', left: ['its reboot was not completed'] }];
+  const events: readonly TimedEvent[] = [...untilReboot, [400, { type: 'run.abandoned', outstanding: [], unfinished }]];
+  const state = toRunState(events);
+  const entry = toJournalEntries(events).at(-1);
+  assert.ok(entry !== undefined);
+  const facts = JSON.stringify(buildJournalEventNotification(entry, state)?.facts);
+  for (const text of [formatRunReport(report(events), wide), formatRunStatus(state, state.lastAtMs, wide), facts])
+    assert.match(text, /pve2.*stopped at reboot.*its reboot was not completed/);
+  assert.deepEqual(report(events).nodes.find(({ node }) => node === 'pve2')?.left, ['its reboot was not completed']);
+  assert.deepEqual((buildRunStatusJson(state) as { readonly unfinished?: unknown }).unfinished, unfinished);
 });
