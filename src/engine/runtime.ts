@@ -124,6 +124,8 @@ export interface MachinePatchStage {
   getMaxConcurrency?(config: Config): number;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
+  /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */
+  admitResumedTurn?(machinePlan: MachinePlan, context: RunContext): Promise<void>;
   /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */

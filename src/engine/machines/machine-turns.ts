@@ -190,6 +190,7 @@ async function runTurn(
 ): Promise<void> {
   const { node } = machinePlan;
   if (hasMachineUndoStarted(node, context)) return executeUndoSteps(node, context);
+  if (hasTurnBegun(node, context) && context.state().pauses.length > 0) await stage.admitResumedTurn?.(machinePlan, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
     // The estimate is doubled, because about 95 % of machines take no more than twice their usual time.
@@ -210,7 +211,9 @@ async function runTurn(
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = rest.some(isRestartStep);
   const restartNotes = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
-  await endSuccessfulTurn(machinePlan, restartNotes, context);
+  // The plan is read again, because further packages may have been admitted during the turn.
+  const admitted = context.state().plan?.machines?.find((other) => other.node === node) ?? machinePlan;
+  await endSuccessfulTurn(admitted, restartNotes, context);
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */

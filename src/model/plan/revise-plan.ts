@@ -5,10 +5,17 @@
 import type { PlannedHook } from '../run/hook.ts';
 import { compareNamesNaturally } from '../text/compare-names.ts';
 import { isDisruptionCovered, listDisruptedGuests, sortByVmid } from './disrupted-guests.ts';
-import type { DisruptedGuest, NodePlan, Plan } from './plan.ts';
+import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from './plan.ts';
 
 export function reviseNodePlan(plan: Plan, node: string, revise: (nodePlan: NodePlan) => NodePlan): Plan {
   return { ...plan, tracks: plan.tracks.map((nodePlan) => (nodePlan.node === node ? revise(nodePlan) : nodePlan)) };
+}
+
+export function reviseMachinePlan(plan: Plan, machine: string, revise: (machinePlan: MachinePlan) => MachinePlan): Plan {
+  return {
+    ...plan,
+    machines: (plan.machines ?? []).map((machinePlan) => (machinePlan.node === machine ? revise(machinePlan) : machinePlan)),
+  };
 }
 
 /** Replaces a node's plan, but keeps its migrations, which were solved for all nodes together. */

@@ -191,12 +191,15 @@ export async function admitChangedPackages(
   context: RunContext,
 ): Promise<void> {
   const { added } = diffPackageSets(set, now);
-  // New removals and release upgrades are never accepted here, because they are only checked during planning.
-  const needsChecks = now.removals.some((name) => !set.removals.includes(name)) || findReleaseUpgrades(now).length > 0;
+  const needsChecks = needsPlanningChecks(set, now);
   if (!needsChecks && mayInstallOtherPackages(context.state(), context.runtime.config))
     return context.record({ type: 'warned', subject: node, what: `the available updates differ from the plan; added: ${added}`, next: '' });
-  // Only a node's pause can be accepted, because the run continues without any other machine.
-  if (!needsChecks && context.state().plan?.tracks.some((nodePlan) => nodePlan.node === node) === true)
+  const { plan } = context.state();
+  const machine = plan?.machines?.find((machinePlan) => machinePlan.node === node);
+  // A step keeps its original packages when the operator accepts further ones for its machine.
+  if (!needsChecks && machine?.set !== undefined && isPackageSubset(now, machine.set)) return;
+  // At this point only a node can pause the run. Any other machine fails, and the run continues without it.
+  if (!needsChecks && plan?.tracks.some((nodePlan) => nodePlan.node === node) === true)
     return admitRevisedPlan(
       reviseNodePlan(getAdmittedPlan(context), node, (nodePlan) => ({ ...nodePlan, set: { ...set, ...now } })),
       context,
@@ -204,8 +207,13 @@ export async function admitChangedPackages(
   throw new PauseError('plan.moved', {
     what: `the pending updates on ${node} have changed since the plan was made`,
     seen: `added: ${added}`,
-    next: 'run proxroll cancel, then start a new run, which will include the current updates',
+    next: `${machine === undefined ? 'run proxroll cancel, then ' : ''}start a new run, which will include the current updates`,
   });
+}
+
+/** New removals and release upgrades are never accepted during a run, because they are only checked during planning. */
+export function needsPlanningChecks(planned: PackageSet, now: PackageSet): boolean {
+  return now.removals.some((name) => !planned.removals.includes(name)) || findReleaseUpgrades(now).length > 0;
 }
 
 interface PreUpgradeState {
@@ -229,7 +237,7 @@ async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunCon
   return { job, repair, ...facts, pending };
 }
 
-async function readPendingPackages({ chosen }: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
+export async function readPendingPackages({ chosen }: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
   if (chosen === undefined) return (await readPackageState(shell)).pending;
   return (await runQueries(shell, { pending: partialUpgradeSimulationQuery(chosen) })).pending;
 }

@@ -12,6 +12,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import { admitPackagesAfterPause } from './changed-packages.ts';
 import { inspectMachine, type MachineInspection } from './inspect-machine.ts';
 import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from './machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents, excludeOtherMachinesAddresses } from './dependents.ts';
@@ -112,6 +113,7 @@ export function createOsPatchingStage(
     recoveryTarget: buildMachineFinalHealthProbe,
     afterFailure: describeKeptGuestSnapshot,
     readRestartReasons,
+    admitResumedTurn: admitPackagesAfterPause,
   };
 }
 

@@ -194,10 +194,8 @@ export function planMachinePatching(
   const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
   const mayRestart = settings.reboot !== 'never' && !isHaManagedContainer(machine);
   const mayRollBack = settings.snapshot === true && guest?.ha === undefined && changesSoftware;
-  const security = countSecurityUpdates(pending);
-  const packages = `${pluralize(pending.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
   const changes = [
-    ...(isEmptyPackageSet(pending) ? [] : [packages]),
+    ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
     ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
   ];
   // An empty package set stays in the plan if it records skipped updates, because the report would otherwise not mention those updates.
@@ -250,6 +248,11 @@ export function planMachinePatching(
     ...(isLeftToHa ? { getsWithNode: [...changes, `restart (${due.join('; ')})`] } : {}),
     ...(hasSet ? { set: pending } : {}),
   };
+}
+
+export function describePackageCount(set: PackageSet): string {
+  const security = countSecurityUpdates(set);
+  return `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
 }
 
 /** Returns whether more than two kernels will be installed. The clean-up always keeps the running kernel and the previous one. */

@@ -1,0 +1,41 @@
+/** Checks the updates of a machine whose turn continues after a pause, before anything is shut down or a snapshot is taken for it. */
+import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
+import { isPackageSubset, type PackageSet } from '../../model/packages/package-set.ts';
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { reviseMachinePlan } from '../../model/plan/revise-plan.ts';
+import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
+import { admitRevisedPlan, getAdmittedPlan } from '../../engine/planning/admit-revision.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { needsPlanningChecks, readPendingPackages } from '../debian/upgrade.ts';
+import { nonAptDistributions } from './non-apt-systems.ts';
+import { describePackageCount } from './plan-machine.ts';
+import { refreshMachineConnectionTarget } from './steps/define-step.ts';
+
+/** @throws PauseError if the machine would now get packages that the run may not install without the operator's consent. */
+export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan, context: RunContext): Promise<void> {
+  const state = context.state();
+  const upgrade = steps.find(({ id, kind }) => kind.endsWith('upgrade') && state.steps.get(id)?.status === 'waiting');
+  if (set === undefined || upgrade === undefined || mayInstallOtherPackages(state, context.runtime.config)) return;
+  const now = await runOrReturnSkipReason(node, context.runtime, () => readPackagesToInstall(upgrade, set, context));
+  // The upgrade step checks again. It reports a machine that cannot be read, and changes that cannot be accepted.
+  if ('why' in now || isPackageSubset(now, set) || needsPlanningChecks(set, now)) return;
+  const revise = (machinePlan: MachinePlan): MachinePlan => ({
+    ...machinePlan,
+    set: { ...set, ...now },
+    gets: machinePlan.gets.map((text) => (text === describePackageCount(set) ? describePackageCount(now) : text)),
+  });
+  await admitRevisedPlan(reviseMachinePlan(getAdmittedPlan(context), node, revise), context);
+}
+
+async function readPackagesToInstall(upgrade: MachineStep, planned: PackageSet, context: RunContext): Promise<PackageSet> {
+  const system = nonAptDistributions.find(({ tool }) => getStepKindWithoutStage(upgrade.kind) === `${tool}-upgrade`);
+  // If the plan selects only some packages, dnf and apk install exactly those.
+  if (system !== undefined && planned.chosen !== undefined) return planned;
+  await refreshMachineConnectionTarget(upgrade, context);
+  const shell = getHostShell(context, upgrade.node);
+  return unwrapQueryResultOrThrow(
+    system === undefined ? await readPendingPackages(planned, shell) : (await system.readPackages(shell)).pending,
+  );
+}
