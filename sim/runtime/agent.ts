@@ -124,8 +124,14 @@ export class SimAgent<T> {
     return world.node(ownNode).clockOffsetMs;
   }
 
+  /** If the node is frozen by then, systemd starts the process once it continues. */
   startAfter(ms: number): void {
-    this.#options.world.timers.after(ms, () => this.start());
+    const { world, ownNode } = this.#options;
+    world.timers.after(ms, () => {
+      const node = world.node(ownNode);
+      if (node.hung) node.deferredTimers.push(() => this.start());
+      else this.start();
+    });
   }
 
   /** Returns the clock for one process. After that process has died, its sleeps never resolve. */
