@@ -137,11 +137,18 @@ function listVmidsStartedBeforeStep({ id, node }: Step, context: RunContext): re
 /** Reads what depends on guests that are shut down together, because the machine that has their disks is patched. */
 export async function readDependenciesOfStoppedGuests(guests: readonly GuestFacts[], context: RunContext): Promise<Dependencies> {
   const dependencies = [...(await readStorageDependencies(guests.map(guestToMachineIdentity), context))];
-  if (context.getClusterState().nameServers === undefined) return dependencies;
-  const { snapshot: cluster } = await refreshClusterState(context);
+  const cached = context.getClusterState();
+  if (cached.nameServers === undefined && !guests.some((guest) => servesBackupsOrFiles(guest, cached, context.runtime.config)))
+    return dependencies;
+  const { snapshot: cluster, guests: current } = await refreshClusterState(context);
   const circumstances = { together: guests.map(({ vmid }) => vmid) };
-  for (const guest of guests)
-    dependencies.push(...(await readNameServerDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
+  for (const guest of current.filter(({ vmid }) => circumstances.together.includes(vmid))) {
+    const found = [
+      ...(await readClientWork(guest, cluster, context)),
+      ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
+    ];
+    dependencies.push(...found.map((one) => nameProvider(one, guest)));
+  }
   return dependencies;
 }
 
@@ -156,12 +163,19 @@ async function readGuestDependencies(
   circumstances: InterruptionCircumstances,
   context: RunContext,
 ): Promise<Dependencies> {
-  const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
+  return [
+    ...(await readClientWork(guest, cluster, context)),
+    ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
+    ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
+  ];
+}
+
+/** Reads the backups and file transfers that the guest is serving. */
+async function readClientWork(guest: GuestFacts, cluster: ClusterState, { runtime }: RunContext): Promise<Dependencies> {
+  const { serverTasks } = await readBackupServerTasks(guest, cluster, runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];
   return [
     ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
-    ...(await readFileServerDependencies(guest, cluster, context.runtime)),
-    ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
-    ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
+    ...(await readFileServerDependencies(guest, cluster, runtime)),
   ];
 }
