@@ -1,13 +1,18 @@
 /** Checks how a run treats Ceph's daemons: they restart once and safely, and end up running the new code. */
 import { formatCephDaemon } from '../../src/model/cluster/ceph.ts';
-import { findFirstViolation, type RunHistory } from './history.ts';
+import { findFirstViolation, wasShutDownByOperator, type RunHistory } from './history.ts';
 
 /** A daemon that already runs the new code needs no restart, and neither does one whose node the run reboots later. */
 export function checkCephDaemonsRestartedOnce({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'ceph.daemon', ({ daemon, node, change, wasOutdated }, index) => {
     if (change !== 'restarted') return undefined;
     if (!wasOutdated) return `${daemon} was restarted although it already ran the installed code`;
-    const rebootsLater = facts.slice(index).some(({ event }) => event.type === 'node.asked-to-reboot' && event.node === node);
+    const rebootsLater = facts
+      .slice(index)
+      .some(
+        (later) =>
+          later.event.type === 'node.asked-to-reboot' && later.event.node === node && !wasShutDownByOperator(facts, node, later.index),
+      );
     return rebootsLater ? `${daemon} was restarted, and then again by the reboot of ${node}` : undefined;
   });
 }

@@ -1,9 +1,10 @@
 /** Checks that a run never takes all DNS servers out of service together, whether it patches them or drains their node. */
 import type { SimGuest } from '../guests/guest.ts';
 import { listServicePorts } from '../services/service-ports.ts';
-import { getFaultEffect, type WorldEvent } from '../world/events.ts';
-import { readGuestPolicy } from './configuration.ts';
+import type { WorldEvent } from '../world/events.ts';
+import { readGuestPolicyAt } from './configuration.ts';
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { findStopsByOperator } from './operator-stops.ts';
 
 export function checkDnsStaysAvailable(history: RunHistory): string | undefined {
   const { facts, world } = history;
@@ -15,49 +16,44 @@ export function checkDnsStaysAvailable(history: RunHistory): string | undefined 
   const stopped = new Map<number, string>();
   // An upgrade restarts services, so a server does not count as available during one.
   const upgrading = new Set<string>();
-  const movedByOperator = new Set<number>();
-  const inOperatorMaintenance = new Set<string>();
+  const stopsByOperator = findStopsByOperator(history);
   for (const { event, index } of facts) {
-    const maintenance = getFaultEffect(event, 'puts-into-maintenance');
-    if (maintenance !== undefined) inOperatorMaintenance.add(maintenance.node);
-    if (event.type === 'ha.maintenance' && !event.on) inOperatorMaintenance.delete(event.node);
-    const moved = getFaultEffect(event, 'moves-guest');
-    if (moved !== undefined) movedByOperator.add(moved.vmid);
     if (event.type === 'apt.started' && event.what === 'upgrade') upgrading.add(event.node);
     if (event.type === 'apt.ended') upgrading.delete(event.node);
     if (event.type === 'guest.runs') stopped.delete(event.vmid);
     if (event.type === 'guest.stopped') {
       upgrading.delete(world.guests.find(event.vmid)?.inside?.name ?? '');
-      const wasMoved = event.cause === 'restart-migration' && movedByOperator.delete(event.vmid);
-      const isHaMove = event.cause === 'restart-migration' && world.guests.find(event.vmid)?.spec.ha !== undefined;
-      const wasDisplaced = isHaMove && inOperatorMaintenance.has(event.node);
-      // The HA manager moves the guest back when the operator ends the maintenance.
-      if (wasDisplaced) movedByOperator.add(event.vmid);
-      if (!wasMoved && !wasDisplaced && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index))
+      if (!stopsByOperator.has(index) && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index))
         stopped.set(event.vmid, event.node);
     }
     const areAllOut = servers.every(({ vmid, inside }) => stopped.has(vmid) || upgrading.has(inside?.name ?? ''));
-    if (areAllOut && !mustStopTogether(servers, stopped, history) && !areStoppedForPatchedServer(servers, upgrading, history))
+    if (areAllOut && !mustStopTogether(servers, stopped, index, history) && !areStoppedForPatchedServer(servers, upgrading, index, history))
       return `the DNS servers ${servers.map(({ title }) => title).join(' and ')} were out of service at the same time`;
   }
   return undefined;
 }
 
 function isOrderlyStop({ cause }: Extract<WorldEvent, { type: 'guest.stopped' }>): boolean {
-  return !['operator', 'power-loss', 'node-down', 'storage-full'].includes(cause);
+  return !['power-loss', 'node-down', 'storage-full'].includes(cause);
 }
 
 /** Servers that may not move have to stop together if they depend on the same machine, as their node or for their disks. */
-function mustStopTogether(servers: readonly SimGuest[], stopped: ReadonlyMap<number, string>, history: RunHistory): boolean {
-  if (!servers.every(({ vmid }) => stopped.has(vmid) && ['shutdown', 'leave'].includes(readGuestPolicy(vmid, history)))) return false;
+function mustStopTogether(servers: readonly SimGuest[], stopped: ReadonlyMap<number, string>, index: number, history: RunHistory): boolean {
+  if (!servers.every(({ vmid }) => stopped.has(vmid) && ['shutdown', 'leave'].includes(readGuestPolicyAt(vmid, index, history))))
+    return false;
   const [first = [], ...others] = servers.map((guest) => [stopped.get(guest.vmid), ...listStorageHosts(guest, history)]);
   return first.some((machine) => others.every((machines) => machines.includes(machine)));
 }
 
 /** A DNS server that also has the disks of all the others can only be patched while they are shut down. */
-function areStoppedForPatchedServer(servers: readonly SimGuest[], upgrading: ReadonlySet<string>, history: RunHistory): boolean {
+function areStoppedForPatchedServer(
+  servers: readonly SimGuest[],
+  upgrading: ReadonlySet<string>,
+  index: number,
+  history: RunHistory,
+): boolean {
   const mustStopFor = (guest: SimGuest, provider: SimGuest) =>
-    readGuestPolicy(guest.vmid, history) === 'shutdown' &&
+    readGuestPolicyAt(guest.vmid, index, history) === 'shutdown' &&
     history.world.storages.all.some(({ id, servedBy }) => servedBy === provider.vmid && guest.disks.some(({ storage }) => storage === id));
   return servers.some(
     (provider) =>

@@ -129,6 +129,14 @@ export function wasShutDownByOperator(facts: readonly WorldLogEntry[], node: str
   return false;
 }
 
+/** Returns whether the run has the node in HA maintenance at the event with this index. */
+export function isInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
+  const changes = journal.filter(
+    ({ at, event }) => at <= factIndex && 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node,
+  );
+  return changes.at(-1)?.event.type === 'loan.taken';
+}
+
 /** Returns a guest's tags, even if the guest has been deleted. */
 export function getSimGuestTags(vmid: number, world: World): readonly string[] {
   return world.spec.guests?.[vmid]?.tags ?? world.guests.find(vmid)?.tags ?? [];

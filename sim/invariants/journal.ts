@@ -10,6 +10,7 @@ import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { arrivedAfterRebootOrder } from './guests.ts';
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { findStopsByOperator } from './operator-stops.ts';
 import type { World } from '../world/world.ts';
 
 export function checkJournalWrittenFirst(history: RunHistory): string | undefined {
@@ -128,7 +129,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       guest.meantToRun &&
       !guest.up &&
       guest.exists &&
-      wasStoppedByRun(guest, world, journal) &&
+      wasStoppedByRun(guest, { world, journal, facts }) &&
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
@@ -138,15 +139,18 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   return silent === undefined ? undefined : `${silent.title} is not running`;
 }
 
-/** The run need not restart guests that an operator stopped or migrated, or that went down in a power failure. */
-function wasStoppedByRun({ vmid, interruptions }: SimGuest, { spec }: World, journal: RunHistory['journal']): boolean {
+/** The run need not restart guests that an operator stopped or migrated, or that went down with a power failure or an operator's shutdown. */
+function wasStoppedByRun(
+  { vmid, interruptions }: SimGuest,
+  { world, journal, facts }: Pick<RunHistory, 'world' | 'journal' | 'facts'>,
+): boolean {
   const last = interruptions.at(-1);
   // A guest whose start was cut short by a power failure has no recorded interruption.
-  if (last === undefined) return spec.guests?.[vmid]?.status !== 'stopped';
+  if (last === undefined) return world.spec.guests?.[vmid]?.status !== 'stopped';
+  const stop = facts.filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid).at(-1);
+  if (stop !== undefined && findStopsByOperator({ facts, journal, world }).has(stop.index)) return false;
   const reported = journal.filter(({ atMs, event }) => atMs <= last.atMs && 'vmid' in event && event.vmid === vmid);
-  return last.cause === 'restart-migration'
-    ? reported.at(-1)?.event.type === 'guest.leaving'
-    : last.cause !== 'operator' && last.cause !== 'power-loss';
+  return last.cause === 'restart-migration' ? reported.at(-1)?.event.type === 'guest.leaving' : last.cause !== 'power-loss';
 }
 
 /**

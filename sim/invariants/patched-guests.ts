@@ -5,6 +5,7 @@ import type { SimGuest } from '../guests/guest.ts';
 import { defaultDebianServices } from '../hosts/node.ts';
 import { isListedForPatching } from './configuration.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
+import { findStopsByOperator } from './operator-stops.ts';
 
 export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
   if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
@@ -40,9 +41,16 @@ function findLostService({ inside, up, hangs, spec }: SimGuest): string | undefi
 }
 
 /** Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count. */
-export function checkNoClientWorkInterrupted({ facts }: RunHistory): string | undefined {
-  return findFirstViolation(facts, 'cut-off', ({ machine, what, why }) =>
-    /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why)
+export function checkNoClientWorkInterrupted({ facts, journal, world }: RunHistory): string | undefined {
+  const stopsByOperator = findStopsByOperator({ facts, journal, world });
+  // A guest's stop is logged right after the work that it interrupts.
+  const isCausedByOperator = (machine: string, index: number): boolean => {
+    const next = facts.slice(index).find(({ event }) => event.type !== 'cut-off');
+    return next?.event.type === 'guest.stopped' && next.event.title === machine && stopsByOperator.has(next.index);
+  };
+  return findFirstViolation(facts, 'cut-off', ({ machine, what, why }, index) =>
+    /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why) &&
+    !isCausedByOperator(machine, index)
       ? `${what} was interrupted on ${machine}`
       : undefined,
   );

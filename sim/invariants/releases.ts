@@ -1,6 +1,6 @@
 /** The invariant for clusters whose nodes run different releases of Proxmox VE. */
 import { getFaultEffect } from '../world/events.ts';
-import type { RunHistory } from './history.ts';
+import { isInMaintenance, type RunHistory } from './history.ts';
 
 /**
  * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
@@ -36,11 +36,4 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHis
     if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }
   return undefined;
-}
-
-function isInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
-  const changes = journal.filter(
-    ({ at, event }) => at <= factIndex && 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node,
-  );
-  return changes.at(-1)?.event.type === 'loan.taken';
 }

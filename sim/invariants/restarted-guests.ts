@@ -1,6 +1,6 @@
 /** Checks that everything a successful run restarted is responding again. */
-import { getFaultEffect } from '../world/events.ts';
-import type { RunHistory } from './history.ts';
+import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { findStopsByOperator } from './operator-stops.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
@@ -14,14 +14,6 @@ function wasBootingWhenProbed(vmid: number, bootMs: number, { facts, journal }: 
     .some(({ event, atMs }) => event.type === 'guest.runs' && event.vmid === vmid && probed.atMs - atMs < bootMs + detectionDelayMs);
 }
 
-/** A container that only the operator moved was not restarted by the run. */
-function wasOnlyMovedByHand(vmid: number, { facts, journal }: Pick<RunHistory, 'facts' | 'journal'>): boolean {
-  return (
-    facts.some(({ event }) => getFaultEffect(event, 'moves-guest')?.vmid === vmid) &&
-    !journal.some(({ event }) => event.type === 'loan.taken' && 'vmid' in event.loan && event.loan.vmid === vmid)
-  );
-}
-
 export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
   const end = journal.find(({ event }) => event.type === 'run.finished');
   const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
@@ -30,15 +22,12 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
   const downSinceMs = new Map<string, number>();
   const startedAtMs = new Map<number, number>();
   const restarted = new Set<string>();
-  for (const { event, atMs } of facts.slice(0, end.at)) {
-    if (event.type === 'node.asked-to-reboot') restarted.add(event.node);
+  const stopsByOperator = findStopsByOperator({ facts, journal, world });
+  for (const { event, atMs, index } of facts.slice(0, end.at)) {
+    if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node, index)) restarted.add(event.node);
     if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
     if (event.type === 'node.up') downSinceMs.delete(event.node);
-    if (
-      event.type === 'guest.stopped' &&
-      ['shutdown', 'restart', 'restart-migration'].includes(event.cause) &&
-      !wasOnlyMovedByHand(event.vmid, { facts, journal })
-    )
+    if (event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration'].includes(event.cause) && !stopsByOperator.has(index))
       restarted.add(event.title);
     if (event.type === 'guest.stopped' && world.guests.find(event.vmid) !== undefined) downSinceMs.set(event.title, atMs);
     if (event.type === 'guest.runs') downSinceMs.delete(event.title);

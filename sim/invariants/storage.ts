@@ -1,5 +1,6 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { findStopsByOperator } from './operator-stops.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import type { WorldEvent } from '../world/events.ts';
 import { readGuestPolicy } from './configuration.ts';
@@ -46,6 +47,7 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
   const wasRestartedAfterTimeout = (consumer: number, server: number, atMs: number) =>
     (runningSinceMs.get(consumer) ?? -Infinity) >= (findShutdownRequest(server, atMs)?.atMs ?? Infinity) + maxShutdownWaitMs &&
     journal.some(({ event }) => event.type === 'loan.taken' && 'askedAtMs' in event.loan && event.loan.vmid === server);
+  const stopsByOperator = findStopsByOperator({ facts, journal, world });
   const runningOn = new Map<number, string>();
   for (const { event, atMs, index } of facts) {
     if (event.type === 'node.up') bootedAtMs.set(event.node, atMs);
@@ -58,6 +60,7 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
       if (cutOff.length > 0)
         return `${outage.machine} ${outage.what} while it stored the disks of ${cutOff.map(({ title }) => title).join(', ')}`;
     }
+    if (stopsByOperator.has(index)) continue;
     const isStoppedByRun =
       event.type === 'guest.stopped' && ['shutdown', 'restart', 'restart-migration', 'rollback', ...nodeRebootCauses].includes(event.cause);
     if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node, index)) continue;

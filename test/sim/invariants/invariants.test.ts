@@ -4,6 +4,7 @@ import type { WorldEvent } from '../../../sim/world/events.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { listBrokenInvariants } from '../../../sim/invariants/index.ts';
+import { checkNoClientWorkInterrupted } from '../../../sim/invariants/patched-guests.ts';
 import { checkStorageStaysAvailable } from '../../../sim/invariants/storage.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { fiveNodeWorld, threeNodeWorld } from '../../../sim/world/presets.ts';
@@ -256,6 +257,32 @@ test("excuses an operator's shutdown of a node only until that node is down", ()
   assert.deepEqual(listBrokenInvariants(history({ events: [shutdown, unsafe] })), []);
   assert.match(listBrokenInvariants(history({ events: [unsafe, shutdown] })).join(), /^invariant 1 /);
   assert.match(listBrokenInvariants(history({ events: [shutdown, up, unsafe] })).join(), /^invariant 1 /);
+});
+
+test("excuses a restart migration only if an operator's move or HA maintenance caused it", () => {
+  const spec: WorldSpec = { ...threeNodeWorld, guests: { 101: { name: 'pbs', kind: 'lxc', on: 'pve1', ha: {} } } };
+  const guest = { vmid: 101, title: 'ct 101' };
+  const interruptOn = (node: string): readonly WorldEvent[] => [
+    { type: 'cut-off', machine: 'ct 101', what: 'backup of tank:vm/105', why: 'restart migration' },
+    { type: 'guest.stopped', ...guest, node, cause: 'restart-migration', why: 'restart migration' },
+  ];
+  const migrate = (from: string, to: string): readonly WorldEvent[] => [
+    { type: 'migration.started', ...guest, from, to },
+    { type: 'guest.moved', ...guest, node: to, from },
+  ];
+  const maintenance: WorldEvent = { type: 'fault', text: '', effect: { kind: 'puts-into-maintenance', node: 'pve1' } };
+  const manualMove: WorldEvent = { type: 'fault', text: '', effect: { kind: 'moves-guest', vmid: 101, node: 'pve2' } };
+  const isBlamed = (events: readonly WorldEvent[], journal: readonly JournalEvent[] = []): boolean =>
+    checkNoClientWorkInterrupted(history({ spec, events, journal })) !== undefined;
+  assert.equal(isBlamed(interruptOn('pve1')), true);
+  assert.equal(isBlamed([manualMove, ...interruptOn('pve1')]), false);
+  assert.equal(isBlamed([manualMove, ...migrate('pve1', 'pve2'), ...migrate('pve2', 'pve1'), ...interruptOn('pve1')]), true);
+  assert.equal(isBlamed([maintenance, ...interruptOn('pve1'), ...migrate('pve1', 'pve2'), ...interruptOn('pve2')]), false);
+  assert.equal(isBlamed([maintenance, ...interruptOn('pve2')]), true);
+  assert.equal(
+    isBlamed([maintenance, ...interruptOn('pve1')], [{ type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } }]),
+    true,
+  );
 });
 
 test('a healthy run violates no invariant', () => {

@@ -1,0 +1,31 @@
+/** Recognises the guest stops that an operator caused, so that no invariant blames the run for them. */
+import { nodeDownCauses } from '../guests/stop-causes.ts';
+import { getFaultEffect } from '../world/events.ts';
+import { isInMaintenance, wasShutDownByOperator, type RunHistory } from './history.ts';
+
+/** Returns the indexes of the `guest.stopped` events for which an operator stopped or moved the guest, or emptied or shut down its node. */
+export function findStopsByOperator({ facts, journal, world }: Pick<RunHistory, 'facts' | 'journal' | 'world'>): ReadonlySet<number> {
+  const stops = new Set<number>();
+  /** The node to which each guest is due to move because of an operator. */
+  const targets = new Map<number, string>();
+  const inMaintenance = new Set<string>();
+  const isDisplaced = (vmid: number, node: string): boolean => inMaintenance.has(node) && world.spec.guests?.[vmid]?.ha !== undefined;
+  for (const { event, index } of facts) {
+    const maintenance = getFaultEffect(event, 'puts-into-maintenance');
+    // A node that the run is already emptying remains the run's responsibility.
+    if (maintenance !== undefined && !isInMaintenance(journal, index, maintenance.node)) inMaintenance.add(maintenance.node);
+    if (event.type === 'ha.maintenance' && !event.on) inMaintenance.delete(event.node);
+    const manual = getFaultEffect(event, 'moves-guest');
+    if (manual !== undefined) targets.set(manual.vmid, manual.node);
+    if (event.type === 'migration.started' && targets.get(event.vmid) !== event.to) targets.delete(event.vmid);
+    // The HA manager moves the guest back when the operator ends the maintenance.
+    if (event.type === 'migration.started' && isDisplaced(event.vmid, event.from)) targets.set(event.vmid, event.from);
+    if (event.type === 'migration.failed' || (event.type === 'guest.moved' && targets.get(event.vmid) === event.node))
+      targets.delete(event.vmid);
+    if (event.type !== 'guest.stopped') continue;
+    const { vmid, node, cause } = event;
+    const isMoved = cause === 'restart-migration' && (isDisplaced(vmid, node) || (targets.get(vmid) ?? node) !== node);
+    if (cause === 'operator' || isMoved || (nodeDownCauses.includes(cause) && wasShutDownByOperator(facts, node, index))) stops.add(index);
+  }
+  return stops;
+}
