@@ -102,7 +102,7 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
   if (!(await executeAll(steps.filter((step) => step === verification || restoresService(step))))) return;
   // The restart is the real test of the upgrade, so the snapshot stays until then.
   if ((await listRestartNotesAfterCancellation(machinePlan, context)).length > 0 || !(await executeAll(snapshotRemoval))) return;
-  if (steps.filter((step) => isUpgradeStep(step) || isStepOfKind(step, 'settings', 'restart')).every(isDone))
+  if (steps.filter((step) => isUpgradeStep(step) || isStepOfKind(step, 'settings')).every(isDone))
     await endSuccessfulTurn(machinePlan, [], context);
 }
 
