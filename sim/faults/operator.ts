@@ -120,7 +120,7 @@ export function chooseCancelAction({ world, agent, hasUnfinishedRun }: FaultCont
 /** `qm stop` and `qm shutdown` also tell the HA manager to keep the guest stopped. */
 function requestHaStop(guest: SimGuest, { ha }: World): void {
   const service = ha.manages(guest) ? ha.services.find(guest.sid) : undefined;
-  if (service !== undefined) ha.services.request(service, 'stopped');
+  if (service !== undefined) ha.services.request(service, 'stopped', { byOperator: true });
 }
 
 const nodeNameSchema = z.string();

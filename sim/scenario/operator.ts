@@ -7,6 +7,7 @@ import { getNewestKernel } from '../hosts/node.ts';
 import type { OperatorDecision, ScenarioEnding } from './runner-types.ts';
 import { editConfigDuringPause, type PauseEdit } from './pause-edits.ts';
 import { isToldToWaitForWindow } from './window-wait.ts';
+import { getFaultEffect } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 import { nodeDownCauses } from '../guests/stop-causes.ts';
 
@@ -101,6 +102,7 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
   if (code === 'undrain.not-ready') rebootIntoNewRelease(world, ending);
+  for (const { vmid } of listStrandedConsumers(world, ending)) injectFault(context, operatorFaults.stopsGuest(vmid));
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -127,6 +129,34 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
       world.ha.scheduleRound();
     }
   }
+}
+
+/**
+ * Lists the HA guests that a check asks the operator to stop, because they would hang while their storage server on another node is down.
+ * A fault must have separated them. If the run did, the operator does not help, so that the seed fails.
+ */
+function listStrandedConsumers(world: World, ending: ScenarioEnding): readonly SimGuest[] {
+  const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.what ?? '']);
+  return world.guests.all.filter(
+    (guest) =>
+      guest.up &&
+      world.ha.manages(guest) &&
+      world.storages.all.some(({ id, servedBy }) => {
+        const server = servedBy === undefined ? undefined : world.guests.find(servedBy);
+        if (server === undefined || server.node === guest.node || !guest.disks.some(({ storage }) => storage === id)) return false;
+        const isReported = messages.some((text) => text.includes(`serves storage ${id},`) && text.includes('would hang'));
+        return isReported && (wasDisplacedByFault(server, world) || wasDisplacedByFault(guest, world));
+      }),
+  );
+}
+
+/** Returns whether the guest is away from its first node after somebody moved it, or after the HA manager had to recover it. */
+function wasDisplacedByFault({ vmid, node, interruptions }: SimGuest, { spec, log }: World): boolean {
+  return (
+    node !== spec.guests?.[vmid]?.on &&
+    (interruptions.some(({ cause }) => cause === 'power-loss') ||
+      log.entries.some(({ event }) => getFaultEffect(event, 'moves-guest')?.vmid === vmid))
+  );
 }
 
 /**

@@ -13,6 +13,8 @@ export interface AgentExit {
   readonly what?: string;
   /** The advice of the pause. */
   readonly advice?: string;
+  /** The messages of the findings that blocked the start. */
+  readonly blockers?: readonly string[];
   /** True if the process left a paused run as it was, because only an operator may resume it. */
   readonly needsOperator?: true;
   /** The node that is drained, if the run is waiting for `proxroll undrain`. */

@@ -98,13 +98,14 @@ export class SimHaServices {
   }
 
   /** Simulates `ha-manager set SID --state …`. A previously ignored service is adopted as a new one on its current node. */
-  request(service: SimHaService, state: SimHaService['requested']): void {
+  request(service: SimHaService, state: SimHaService['requested'], { byOperator = false } = {}): void {
     if (service.requested === 'ignored' && state !== 'ignored') {
       this.setState(service, 'request_start');
       service.node = service.guest.node;
       service.maintenanceNode = undefined;
     }
     service.requested = state;
+    service.isRequestedByOperator = byOperator;
     this.#world.ha.scheduleRound();
   }
 
@@ -179,7 +180,10 @@ export class SimHaServices {
     if (node === undefined || !node.joined || node.power === 'off') return;
     if (service.requested !== 'started') {
       if (service.guest.up && service.work === 'none')
-        this.#work(service, this.#world.guests.shutdown(service.guest, node, 60_000, 'ha-stop', true));
+        this.#work(
+          service,
+          this.#world.guests.shutdown(service.guest, node, 60_000, service.isRequestedByOperator === true ? 'operator' : 'ha-stop', true),
+        );
       if (!service.guest.up) this.setState(service, 'stopped');
       return;
     }

@@ -50,6 +50,8 @@ export interface SimHaService {
   maintenanceNode: string | undefined;
   /** The state of the LRM's current job: requested, running, or finished but not yet seen by the master. */
   work: 'none' | 'asked' | 'running' | 'over';
+  /** True if an operator set the requested state. The LRM may then stop the guest before the operator's own command does. */
+  isRequestedByOperator?: boolean;
   /** The number of consecutive failed starts on the current node. */
   failedStarts: number;
   /** The nodes on which the service failed to start. */
