@@ -277,17 +277,18 @@ export async function describeFailedHaMoves(
 /**
  * Reads the migration tasks that have failed since the given step began, using a single `pvesh` call.
  *
+ * @param types Matches the task types that count as part of a migration.
  * @returns A function that selects the tasks of one guest, oldest first.
  */
 export async function readFailedMigrationTasks(
   since: StepId,
   context: RunContext,
+  types: RegExp = /^(qmigrate|vzmigrate)$/,
 ): Promise<(guest: Pick<GuestFacts, 'vmid'>) => readonly ClusterTask[]> {
   const step = context.state().steps.get(since);
   const sinceS = step === undefined || step.status === 'waiting' ? 0 : step.startedAtMs / 1000;
   const tasks = (await readClusterTasks(getLocalShell(context))).filter(
-    ({ type, startedAtS, outcome = 'OK' }) =>
-      /^(qmigrate|vzmigrate)$/.test(type) && startedAtS >= sinceS && !/^(OK|WARNINGS)/.test(outcome),
+    ({ type, startedAtS, outcome = 'OK' }) => types.test(type) && startedAtS >= sinceS && !/^(OK|WARNINGS)/.test(outcome),
   );
   return ({ vmid }) => tasks.filter(({ id }) => id === String(vmid));
 }

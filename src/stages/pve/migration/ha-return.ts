@@ -23,6 +23,9 @@ import { isNameServer } from '../../../gates/name-servers.ts';
 /** Requests are repeated after this delay, because the HA manager silently ignores a request that it cannot carry out. */
 const haRequestRetryMs = 60_000;
 
+/** If the shutdown times out, the HA manager starts no migration, but the container may still stop afterwards. */
+const containerMoveTaskTypes = /^(vzshutdown|vzmigrate)$/;
+
 /** Asks the HA manager to restore the guest's previous state. If the guest was removed from HA in the meantime, we start it ourselves. */
 export async function restoreHaRequestedState(
   change: Extract<TemporaryGuestChange, { kind: 'ha-stopped' }>,
@@ -129,12 +132,13 @@ export async function requestHaMoveToOriginalNode(
     return;
   }
   // The HA manager stops a container before it knows whether the move will work, so a retry after a failure would only add downtime.
-  const moves =
-    guest.kind === 'lxc' ? (await readFailedMigrationTasks(buildNodeStepId(change.home, 'maintenance-off'), context))(guest) : [];
+  const since = buildNodeStepId(change.home, 'maintenance-off');
+  const moves = guest.kind === 'lxc' ? (await readFailedMigrationTasks(since, context, containerMoveTaskTypes))(guest) : [];
   const failed = moves.find(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
   if (failed !== undefined) {
     const { why } = await readMigrationFailureCause(failed, context);
-    record.strandedReason = `it was shut down for a migration that failed (${why}); not retrying, to avoid more downtime`;
+    const what = failed.type === 'vzshutdown' ? 'its shutdown for the migration failed' : 'it was shut down for a migration that failed';
+    record.strandedReason = `${what} (${why}); not retrying, to avoid more downtime`;
     return;
   }
   record.haMoveRequestedAtMs = now;
