@@ -653,7 +653,12 @@ do: [{ when: pve/pve2/restart-osds started, node: pve3, does: down }]`,
     handlers: (real) => ({
       'restart-ceph': {
         ...real['restart-ceph'],
-        dependencies: (_step, _remembered, context) => context.runtime.ports.clock.sleep(30_000, context.stop).then(() => []),
+        dependencies: () => Promise.resolve([]),
+        // The other node must have failed long enough ago for Ceph to know.
+        run: async (step, remembered, context) => {
+          await context.runtime.ports.clock.sleep(30_000, context.stop);
+          return real['restart-ceph'].run(step, remembered, context);
+        },
       },
     }),
   },
