@@ -9,6 +9,7 @@ export function checkNoSilenceLeft({ world: { alertmanager }, journal, config }:
     return `a silence would have outlived proxroll by more than ${maxLeaseMinutes} min`;
   const [left] = alertmanager.activeSilences;
   if (left === undefined || !journal.some(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned')) return undefined;
-  const warning = journal.flatMap(({ event }) => (event.type === 'warned' && event.subject === 'Alertmanager' ? [event] : [])).at(-1);
-  return warning?.what.includes('left to expire') === true ? undefined : `the silence "${left.comment}" is still active after the run`;
+  const warnings = journal.flatMap(({ event }) => (event.type === 'warned' && event.subject === 'Alertmanager' ? [event] : []));
+  const last = warnings.filter(({ what, takesBack }) => (takesBack ?? what).includes('left to expire')).at(-1);
+  return last !== undefined && last.takesBack === undefined ? undefined : `the silence "${left.comment}" is still active after the run`;
 }

@@ -56,7 +56,9 @@ export function createSimOperator(
       return 'start-over';
     }
     const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
-    const edit = isBlocked ? dropDeletedGuests(written, context.world) : configEditsByPauseCode[code ?? '']?.(written);
+    const edit = isBlocked
+      ? (allowForbiddenTargets(ending) ?? dropDeletedGuests(written, context.world))
+      : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
     return resumesNow && isToldToWaitForWindow(ending) ? { kind: 'ignores-windows' } : 'resume';
@@ -66,6 +68,11 @@ export function createSimOperator(
 /** The id is copied from the advice, so that advice which does not work is noticed. */
 function findOfferedPlanId(ending: ScenarioEnding): string | undefined {
   return 'advice' in ending ? /resume --accept (plan\/[^\s;]+)/.exec(ending.advice ?? '')?.[1] : undefined;
+}
+
+/** A fault can move an HA guest to a node from which the HA manager may choose a forbidden target. */
+function allowForbiddenTargets(ending: ScenarioEnding): RawConfig | undefined {
+  return 'advice' in ending && ending.advice?.includes(' from never_migrate_to') === true ? { never_migrate_to: [] } : undefined;
 }
 
 /** Removes the policies of guests that no longer exist, or returns `undefined` if there are none. */

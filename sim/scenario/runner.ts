@@ -115,7 +115,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const recordRequest = (kind: OperatorRequest['kind']): void => {
     requests.push({ kind, atMs: clock.now() });
     if (kind === 'cancel') cancellation ??= { journalLength: journal.length };
-    if (kind === 'resume') cancellation = undefined;
+    if (kind === 'resume' && hasUnfinishedRun()) cancellation = undefined;
   };
   const approvals: StoredApprovalRecord[] = [];
   const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
