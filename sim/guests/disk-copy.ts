@@ -26,8 +26,10 @@ export class MigrationDiskCopy {
     this.#disks = move.guest.disks.filter((disk) => !world.storages.isShared(disk.storage) && !(replicated && disk.replicated !== false));
   }
 
-  get keys(): readonly string[] {
-    return this.#disks.map(({ key }) => key);
+  /** Returns the keys of the copied disks, without the EFI disk, the TPM state and the cloud-init drive, which are tiny. */
+  get dataDiskKeys(): readonly string[] {
+    const isTiny = ({ key, volume }: SimGuestDisk): boolean => /^(efidisk|tpmstate)\d+$/.test(key) || volume.includes('cloudinit');
+    return this.#disks.filter((disk) => !isTiny(disk)).map(({ key }) => key);
   }
 
   get bytes(): number {

@@ -132,7 +132,7 @@ export class SimMigration {
     if (guest.kind === 'qemu') guest.lock = 'migrate';
     guest.movingTo = to.name;
     const { vmid, title } = guest;
-    this.#world.log.record({ type: 'migration.started', vmid, title, from: guest.node, to: to.name, copiedDisks: this.#copy.keys });
+    this.#world.log.record({ type: 'migration.started', vmid, title, from: guest.node, to: to.name, copiedDisks: this.#copy.dataDiskKeys });
     if (guest.kind === 'lxc') this.#beginContainer();
     else this.#beginVm();
   }

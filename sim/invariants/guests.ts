@@ -104,16 +104,17 @@ export function checkNoGuestKilled({ world, config, finished }: RunHistory): str
   return killed === undefined ? undefined : `${killed.machine} was stopped forcibly, and not in order to roll it back`;
 }
 
-/** An EFI disk is tiny and moves under every policy. A guest whose disks were copied away may also be copied back. */
+/** A guest whose disks were copied away may also be copied back. */
 export function checkDisksCopiedOnlyIfAllowed(history: RunHistory): string | undefined {
   const { facts, world } = history;
   return findFirstViolation(facts, 'migration.started', ({ vmid, title, to, copiedDisks = [] }, index) => {
-    const disks = copiedDisks.filter((key) => !key.startsWith('efidisk'));
     const command = world.log.commands.filter((other) => other.action === 'migrate' && other.vmid === vmid && other.at <= index).at(-1);
-    if (disks.length === 0 || command?.action !== 'migrate' || command.to !== to) return undefined;
+    if (copiedDisks.length === 0 || command?.action !== 'migrate' || command.to !== to) return undefined;
     const wasAllowed = history.processes
       .filter(({ atMs }) => atMs <= command.atMs)
       .some(({ atMs }) => readGuestPolicy(vmid, { world, config: getConfigAt(history, atMs) }) === 'migrate-with-disks');
-    return wasAllowed ? undefined : `${disks.join(', ')} of ${title} was copied to ${to} although its policy is not migrate-with-disks`;
+    return wasAllowed
+      ? undefined
+      : `${copiedDisks.join(', ')} of ${title} was copied to ${to} although its policy is not migrate-with-disks`;
   });
 }

@@ -50,7 +50,7 @@ export type WorldEvent =
   /** `lostMs` is the time from the snapshot to the last moment at which the guest ran. */
   | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
-  /** `copiedDisks` holds the keys of the local disks that are copied in full, such as `scsi0`. */
+  /** `copiedDisks` holds the keys of the local data disks that are copied in full, such as `scsi0`. */
   | {
       readonly type: 'migration.started';
       readonly vmid: number;
