@@ -42,7 +42,7 @@ const files = { certificate: '/etc/ssl/one.pem', key: '/etc/ssl/one.key' };
 const calls: Readonly<Record<string, Arguments>> = {
   ...same('hookCompletionQuery proxpatchConfigQuery resolvedPathQuery', () => ['/one']),
   ...same(
-    'getArgsFromDefaultsFile formatDpkgAudit wasDpkgBusyDuringAudit listPackagesInDpkgAudit findFailureCauseInLog nonEmptyLines classifyGuestCommandFailure isFailureLineWithoutCause isInformativeLogLine tryParseJson',
+    'getArgsFromDefaultsFile formatDpkgAudit summarizeDpkgAudit wasDpkgBusyDuringAudit listPackagesInDpkgAudit findFailureCauseInLog nonEmptyLines classifyGuestCommandFailure isFailureLineWithoutCause isInformativeLogLine tryParseJson',
     (text) => [text],
   ),
   ...same(
