@@ -7,7 +7,7 @@ import { isTestFile, root, type Area } from './areas.ts';
 import { MutationError } from './stryker.ts';
 import type { RegisteredTest } from './test-registry.ts';
 
-/** Evaluates the program anew, and returns a function for each test file or scenario that loads its tests. */
+/** Evaluates the program again, and returns a function for each test file or scenario that loads its tests. */
 export type BundleFactory = (
   onReached: (...mutantIds: readonly string[]) => void,
   isActive: (mutantId: string) => boolean,
