@@ -5,6 +5,8 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
+import { measureAge } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
@@ -17,7 +19,8 @@ import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } 
  */
 export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
-  return taken?.status === 'done' ? context.runtime.ports.clock.now() - (taken.firstAtMs ?? taken.startedAtMs) : undefined;
+  const age = taken?.status === 'done' ? measureAge(readTimeline(context), taken.firstAtMs ?? taken.startedAtMs) : undefined;
+  return age?.isCertain === true ? age.ms : undefined;
 }
 
 export function decideGuestRollback(
