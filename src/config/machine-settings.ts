@@ -3,7 +3,7 @@ import { parseHostAndPort } from '../model/network/address.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { GuestFacts, GuestKind, SshTarget } from '../model/guests/guest.ts';
 import { parseQuantity } from './parsing/quantity.ts';
-import type { Config } from './schema.ts';
+import type { Config } from './sections/top-level.ts';
 
 /** These settings apply to one guest or other machine. If `upgrade` or `hold_paths` is missing, the global setting applies. */
 export type MachineSettings = Omit<GuestPatchConfig, 'name' | 'ssh'>;

@@ -1,5 +1,5 @@
 /** Looks up the settings that can differ from node to node. */
-import type { Config } from './schema.ts';
+import type { Config } from './sections/top-level.ts';
 
 /** The value of each of these keys is a list of node names. */
 export const nodeListKeys = ['excluded_nodes', 'never_migrate_to'] as const;

@@ -4,7 +4,7 @@ import type { MachineReference } from './sections/certificates.ts';
 import { findClosestMatch } from './parsing/did-you-mean.ts';
 import { findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
 import { nodeListKeys } from './node-settings.ts';
-import type { Config } from './schema.ts';
+import type { Config } from './sections/top-level.ts';
 
 /** Rewrites each machine reference to its canonical form: a key under `machines`, a VMID, or a node's short name. */
 export function resolveMachineReferences(config: Config): Config {

@@ -1,0 +1,306 @@
+/** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
+import { isIP } from 'node:net';
+import { z } from 'zod';
+import { redundancySystems } from '../../model/cluster/storage-redundancy.ts';
+import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
+import { parseScheduleEntry } from '../../model/time/schedule.ts';
+import { certificateSchema } from './certificates.ts';
+import { exportersSchema, prometheusSchema } from './exporters.ts';
+import { holdPathsSchema, machineSchema } from './machines.ts';
+import type { WithConfigSource } from '../source.ts';
+import { parseQuantity } from '../parsing/quantity.ts';
+import { receiverSchema, defaultReceivers, isHttpUrlWithoutLogin } from './receivers.ts';
+import { absolutePathSchema, configEntryNameSchema, machineNameSchema, userNameSchema } from './value-schemas.ts';
+import { cleanUpModes, guestsSchema } from './guests.ts';
+import { booleanKey, enumKey, integerKey, unlimited } from './key-builders.ts';
+import { attemptsSchema, deadlinesSchema, limitsSchema } from './limits.ts';
+import { hooksSchema } from './hooks.ts';
+import { alertmanagerSchema } from './alertmanager.ts';
+
+/** Accepts a node name. A fully qualified host name is shortened to the part before the first dot. */
+const nodeNameSchema = z
+  .string()
+  .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node')
+  .overwrite((text) => text.replace(/\..*/, ''));
+const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
+
+const webAddressRequirement = 'must be auto, or the URL of the Proxmox VE web interface, such as https://pve.example.org:8006';
+const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
+
+export const keysSchema = z.strictObject({
+  schedule: z
+    .array(
+      z
+        .string()
+        .refine(
+          (text) => parseScheduleEntry(text) !== undefined,
+          'must be days and a time, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`',
+        ),
+    )
+    .default([])
+    .describe(
+      'When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a list. Without it, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.',
+    ),
+  windows: z
+    .array(
+      z
+        .string()
+        .refine(
+          (text) => parseMaintenanceWindow(text) !== undefined,
+          'must be days and times, such as `sat,sun 04:00-08:00` or `mon-fri 22:00-02:00`',
+        ),
+    )
+    .default([])
+    .describe(
+      'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any time.',
+    ),
+  time_zone: z
+    .string()
+    .refine(isTimeZone, {
+      error: ({ input }) => `must be \`local\` or the name of a time zone, such as ${findTimeZoneByCity(String(input)) ?? 'Europe/Berlin'}`,
+    })
+    .default('local')
+    .describe("The time zone of the schedule and the windows, such as `Europe/Berlin`. `local` uses the node's time zone."),
+  excluded_nodes: z
+    .array(nodeNameSchema)
+    .default([])
+    .describe(
+      'Nodes that are neither patched nor rebooted. They still count for quorum and may receive guests, unless they are in `never_migrate_to` too. An excluded node may be switched off, as long as the other nodes keep quorum during each reboot.',
+    ),
+  never_migrate_to: z
+    .array(nodeNameSchema)
+    .default([])
+    .describe(
+      'Nodes that receive no guests from other nodes. Their own guests still return to them, and they are patched unless they are in `excluded_nodes` too. The HA manager follows only its own rules, so a run does not start if it could pick one of these nodes.',
+    ),
+  guests: guestsSchema,
+  machines: z
+    .record(machineNameSchema, machineSchema)
+    .default({})
+    .describe(
+      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
+    ),
+  backups: z
+    .strictObject({
+      newest: z
+        .string()
+        .refine((text) => text === 'any' || (parseQuantity(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
+        .default('any')
+        .describe(
+          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
+        ),
+    })
+    .prefault({})
+    .describe('Whether guests must have a backup (`vzdump`, also to Proxmox Backup Server) before anything is patched.'),
+  certificates: z
+    .record(configEntryNameSchema, certificateSchema)
+    .prefault({})
+    .describe(
+      'Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you choose. `names` lists the host names that the certificate covers; `ca` is the machine that runs your CA, such as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) says where to install it. See `docs/certificates.md`.',
+    ),
+  hooks: hooksSchema,
+  exporters: exportersSchema,
+  prometheus: prometheusSchema,
+  alertmanager: alertmanagerSchema,
+  receivers: z
+    .record(configEntryNameSchema, receiverSchema)
+    .default(defaultReceivers)
+    .describe(
+      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',
+    ),
+  announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
+  web_address: z
+    .string(webAddressRequirement)
+    .refine((text) => normalizeWebAddress(text) !== undefined, webAddressRequirement)
+    .overwrite((text) => normalizeWebAddress(text) ?? text)
+    .default('auto')
+    .describe(
+      'The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web page (`proxroll page on`) uses the same host name.',
+    ),
+  upgrade: enumKey(
+    ['full', 'security', 'none'],
+    'full',
+    'What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from a security repository or whose changelog names a CVE, with their dependencies and the packages in `upgrade_also`. Plans and reports say what was skipped. `none`: nothing, to reboot only.',
+  ),
+  upgrade_also: z
+    .array(packagePatternSchema)
+    .default([])
+    .describe(
+      'Packages that `upgrade: security` installs from any repository, such as `pve-*`: Proxmox has no separate security repository, and apart from the kernel its changelogs rarely name CVEs.',
+    ),
+  reboot: enumKey(
+    ['when-needed', 'always', 'never'],
+    'when-needed',
+    'When a node reboots. `when-needed`: if the upgrade only takes effect with a reboot, or one is already due. `always`: after every upgrade. `never`: not at all; the report says which reboots are due. `proxroll run --reboot-only` reboots every node once and installs nothing.',
+  ),
+  reboot_by: enumKey(
+    rebootMethods,
+    'normal',
+    'How nodes reboot. `normal`: through firmware and boot loader. `soft`: restart only userspace and keep the kernel running, if that is enough, such as after a libc6 update (Proxmox VE 9). `quick`: start the new kernel directly from the running one (kexec). Both skip the firmware, which can save minutes. `auto`: use the fastest method that is safe for the node. Guests leave the node as for any reboot. If the faster method is not sufficient or may not work, the node reboots normally, and the plan says why.',
+  ),
+  reboot_by_node: z
+    .record(nodeNameSchema, z.enum(rebootMethods))
+    .default({})
+    .describe('Overrides `reboot_by` for individual nodes, such as `pve3: normal`.'),
+  drain: enumKey(
+    ['auto', 'always', 'when-rebooting'],
+    'auto',
+    'When a node is emptied. `auto`: before its upgrade, if it will reboot or the packages are known to disturb running guests or the HA manager. `always`: before every upgrade. `when-rebooting`: only right before a reboot. Guests with `shutdown` keep running until right before the reboot, except with `always`.',
+  ),
+  vm_memory: enumKey(
+    ['configured', 'used'],
+    'configured',
+    'How much memory a VM needs on the node that it migrates to. `configured`: its full size, unless it has a lower `balloon` value. `used`: its current usage plus 25 %, for clusters that overcommit memory. A node can then run out of memory if its VMs grow during the run.',
+  ),
+  return_guests: booleanKey(
+    true,
+    'Move guests back to their node when it is healthy again. HA guests go back according to their HA rules; if failback is switched off, proxroll moves them back.',
+  ),
+  new_kernel: enumKey(
+    ['boot', 'try', 'try-or-block'],
+    'boot',
+    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`: like `try`, but the run does not start if a node lacks that support. A pinned kernel stays pinned.',
+  ),
+  timer: enumKey(
+    ['any-plan', 'approved-plans'],
+    'any-plan',
+    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the difference; with `moved_packages: go-on`, a change in the packages is accepted.',
+  ),
+  after_first_node: enumKey(
+    ['go-on', 'wait', 'wait-for-new-kernel'],
+    'go-on',
+    'Whether the run pauses after the first node, so that you can inspect it before the others are patched. `go-on`: do not pause. `wait`: always pause. `wait-for-new-kernel`: pause after the first node that has booted a new kernel. Continue with `proxroll resume`.',
+  ),
+  kernel_errors: enumKey(
+    ['pause', 'warn'],
+    'pause',
+    'What to do when a node logs a kernel error after its reboot that it did not log before: `pause` the run so that you can investigate, or `warn` and continue.',
+  ),
+  moved_packages: enumKey(
+    ['pause', 'go-on'],
+    'pause',
+    'What to do when a repository has changed since the plan was made, so that a node would get different packages: `pause` and show the difference, or `go-on` with the new ones and log them.',
+  ),
+  allow_removals: z
+    .array(packagePatternSchema)
+    .default([])
+    .describe(
+      'Packages that an upgrade may remove, such as `libfoo*`. Any other removal stops the run, except for old kernels. Packages that a node needs are never removed, even if they are listed here.',
+    ),
+  repair_dpkg: enumKey(
+    ['own', 'always', 'never'],
+    'own',
+    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to you.',
+  ),
+  clean_up: enumKey(
+    cleanUpModes,
+    'kernels',
+    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use.',
+  ),
+  unattended_upgrades: enumKey(
+    ['leave', 'remove'],
+    'leave',
+    'What to do with unattended-upgrades if it also installs packages on a machine: `leave` it in place, which the plan points out, or `remove` the package from nodes, guests and machines when they are patched.',
+  ),
+  accept_quorum_loss: booleanKey(
+    false,
+    'In a two-node cluster without a quorum device, allow a node to reboot even though the other node loses quorum during that time (`/etc/pve` is read-only, and no guest can be started). Not possible with HA resources.',
+  ),
+  deactivate_proxlb: booleanKey(
+    false,
+    'Stop ProxLB during the run, and start it again at the end. If this is false, proxroll refuses to start a run while ProxLB is running, because both would move guests at the same time.',
+  ),
+  deactivate_rebalance: booleanKey(
+    false,
+    'Switch off automatic rebalancing of the HA manager (`crs: ha-auto-rebalance` in datacenter.cfg, Proxmox VE 9.2) during the run, and restore it at the end. If this is false, proxroll refuses to start a run while rebalancing is enabled and HA is in use, because both would move guests at the same time.',
+  ),
+  harmless_ceph_checks: z
+    .array(z.string().regex(/^[A-Z][A-Z0-9_]*$/, 'must be the code of a health check, such as OSD_NEARFULL'))
+    .default([])
+    .describe(
+      'Ceph health codes that do not stop a run, such as `OSD_NEARFULL`, in addition to those that proxroll always treats as harmless. Codes of errors are allowed too. Whatever is listed, no OSD is stopped while another is down, placement groups are not clean, `nodown` or `noup` is set, or `ceph osd ok-to-stop` refuses.',
+    ),
+  unchecked_storage: z
+    .array(z.enum(redundancySystems))
+    .default([])
+    .describe(
+      'Storage systems whose redundancy proxroll neither checks before a reboot nor waits for afterwards: `drbd`, `multipath` or `glusterfs`. A node can then reboot while it holds the only up-to-date copy of a disk.',
+    ),
+  hold_paths: holdPathsSchema
+    .default(['/etc/proxroll/hold'])
+    .describe('A node on which one of these files exists is not patched. The text in the file is shown as the reason.'),
+  ssh_user: userNameSchema
+    .default('root')
+    .describe(
+      'The ssh user on the other nodes. Any user other than root runs all commands with sudo and is as powerful as root; `proxroll config sudoers` prints the rule that it needs.',
+    ),
+  ssh_port: integerKey(
+    22,
+    1,
+    65_535,
+    "The port on which sshd listens on the other nodes. proxroll does not read root's ssh configuration.",
+  ),
+  ssh_port_by_node: z
+    .record(nodeNameSchema, z.int().min(1).max(65_535))
+    .default({})
+    .describe('Overrides `ssh_port` for individual nodes, such as `pve3: 2222`.'),
+  ssh_keys: z
+    .array(absolutePathSchema)
+    .default([])
+    .describe(
+      "Private keys for ssh. If empty: root's own keys, which Proxmox VE uses as well (`/root/.ssh/id_rsa`, `/root/.ssh/id_ed25519`).",
+    ),
+  keep_runs: integerKey(100, 1, unlimited, 'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first.'),
+  keep_days: integerKey(
+    730,
+    1,
+    unlimited,
+    'How long a run is kept, in days, even if there are fewer than `keep_runs`. The latest is always kept.',
+  ),
+  metrics: z
+    .strictObject({
+      textfile_folder: absolutePathSchema
+        .default('/var/lib/prometheus/node-exporter')
+        .describe(
+          "The folder of node_exporter's textfile collector. `proxroll.prom` is written there during a run and by `proxroll metrics`. If the folder does not exist, nothing is written.",
+        ),
+      all_guests: booleanKey(
+        false,
+        'Also inspect running guests that proxroll does not patch (VMs through their guest agent), and report their pending updates and unplanned restarts.',
+      ),
+    })
+    .prefault({})
+    .describe('Metrics for Prometheus; see `docs/notifications.md` for the list.'),
+  limits: limitsSchema,
+  deadlines: deadlinesSchema,
+  attempts: attemptsSchema,
+});
+
+/** Reduces a URL to its origin. A host with a port gets `https://`, because the Proxmox VE web interface offers nothing else. */
+function normalizeWebAddress(text: string): string | undefined {
+  if (text.toLowerCase() === 'auto') return 'auto';
+  const url = /^[^/]+:\d+(\/.*)?$/.test(text) ? `https://${text}` : text;
+  return isHttpUrlWithoutLogin(url) ? new URL(url).origin : undefined;
+}
+
+function isTimeZone(name: string): boolean {
+  if (name === 'local') return true;
+  try {
+    new Intl.DateTimeFormat('en-GB', { timeZone: name });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function findTimeZoneByCity(city: string): string | undefined {
+  const word = city.trim().toLowerCase().replaceAll(/\s+/g, '_');
+  return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));
+}
+
+type WithManualNode = {
+  /** The node that `proxroll drain` empties. The engine sets this for a drain run; it is not a key of the configuration file. */
+  readonly manualNode?: string;
+};
+
+export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithManualNode;
