@@ -14,7 +14,7 @@ import {
   uncleanPgCodes,
 } from '../model/cluster/ceph-health-codes.ts';
 import type { CephFacts, PresentCephFacts } from '../model/cluster/ceph.ts';
-import type { TaskFacts } from '../model/cluster/node.ts';
+import type { TaskFacts } from '../model/cluster/task.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { Finding } from '../model/run/finding.ts';
 import { formatList, formatShortList, pluralize } from '../model/text/format.ts';

@@ -1,6 +1,6 @@
 /** Lists the tasks of Proxmox Backup Server, on a node or on a separate machine. They do not appear in Proxmox VE's task list. */
 import { z } from 'zod';
-import type { BackupServerTask } from '../../model/cluster/node.ts';
+import type { BackupServerTask } from '../../model/cluster/task.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { TaskFacts } from '../../model/cluster/node.ts';
+import type { TaskFacts } from '../../model/cluster/task.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { withLargeOutputLimit, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';
 import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';

@@ -5,7 +5,8 @@
 import type { CephFacts } from './ceph.ts';
 import type { BackupListing } from '../guests/backup.ts';
 import type { GuestFacts } from '../guests/guest.ts';
-import type { NodeFacts, TaskFacts } from './node.ts';
+import type { NodeFacts } from './node.ts';
+import type { TaskFacts } from './task.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { AlertmanagerFacts } from '../run/silence.ts';
 

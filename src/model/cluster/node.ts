@@ -2,6 +2,7 @@
  * Defines the data that is collected about one node. An optional field is undefined if it was not queried or if an older release saved the
  * data.
  */
+import type { BackupServerTask, TaskFacts } from './task.ts';
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
 import type { ProxpatchFacts } from './proxpatch.ts';
@@ -142,18 +143,6 @@ export interface NeedrestartFacts {
   readonly services: readonly string[];
   readonly microcode: 'current' | 'pending' | 'unknown';
 }
-
-export interface TaskFacts {
-  readonly upid: string;
-  readonly node: string;
-  readonly type: string;
-  readonly id: string;
-  readonly user: string;
-  readonly startedAtS: number;
-}
-
-/** A running task of Proxmox Backup Server, with a `type` such as `backup` and an `id` such as `tank:vm/105`. */
-export type BackupServerTask = Omit<TaskFacts, 'upid' | 'node'>;
 
 export interface HoldFileContents {
   readonly path: string;

@@ -1,5 +1,5 @@
 /** Types and functions for a single guest, which is a VM (`qemu`) or a container (`lxc`). */
-import type { BackupServerTask } from '../cluster/node.ts';
+import type { BackupServerTask } from '../cluster/task.ts';
 import { mapQueryResult, type QueryResult } from '../query-result.ts';
 
 export type GuestKind = 'qemu' | 'lxc';

@@ -15,7 +15,7 @@ import {
   type CommandOutputOrigin,
   type Query,
 } from '../../../clients/core/query.ts';
-import type { TaskFacts } from '../../../model/cluster/node.ts';
+import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { z } from 'zod';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { jsonQuery } from '../../../clients/core/lenient-json.ts';

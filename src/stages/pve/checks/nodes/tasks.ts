@@ -9,7 +9,7 @@ import {
   type ReachableNode,
 } from '../check-context.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
-import type { BackupServerTask } from '../../../../model/cluster/node.ts';
+import type { BackupServerTask } from '../../../../model/cluster/task.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
 
 /** The Proxmox VE task types for VM and container migrations. A task names only its source node, so any other node may be the target. */

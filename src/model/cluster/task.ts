@@ -1,0 +1,13 @@
+/** Describes the running tasks of Proxmox VE and Proxmox Backup Server. */
+
+export interface TaskFacts {
+  readonly upid: string;
+  readonly node: string;
+  readonly type: string;
+  readonly id: string;
+  readonly user: string;
+  readonly startedAtS: number;
+}
+
+/** A running task of Proxmox Backup Server, with a `type` such as `backup` and an `id` such as `tank:vm/105`. */
+export type BackupServerTask = Omit<TaskFacts, 'upid' | 'node'>;
