@@ -13,7 +13,7 @@ import { getNotRunningSkipReason, selectGuestsToPatch } from '../stages/guests/s
 import { selectMachinesToPatch } from '../stages/machines/select-machines.ts';
 import { skipGuestsWithoutBackup } from '../stages/os-patching/create-stage.ts';
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine.ts';
-import { findNodeSkipReason } from '../stages/pve/plan/plan.ts';
+import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 
 /** A machine that belongs in the inventory. `row` holds what is known about it without contacting it. */
 export type InventoryTarget = { readonly row: InventoryRow } & (

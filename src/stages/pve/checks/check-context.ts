@@ -4,7 +4,8 @@ import type { Finding, FindingSeverity } from '../../../model/run/finding.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
+import { buildNodePlan } from '../plan/plan.ts';
+import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 export type PreflightScope =

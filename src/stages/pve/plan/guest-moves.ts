@@ -9,7 +9,7 @@ import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/s
 import type { PlacementMove } from '../placement/solver/problem.ts';
 import type { PlannedGuestMigration, MigrationPlanSummary, NodePlan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { findNodeSkipReason } from './plan.ts';
+import { findNodeSkipReason } from './skipped-nodes.ts';
 
 /**
  * Plans the drain of a single node from the current state. Guests on other nodes may be moved to free up memory.

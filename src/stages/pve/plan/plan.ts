@@ -5,8 +5,6 @@
 import { compareNamesIgnoringCase } from '../../../model/text/compare-names.ts';
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import { formatHoldSummary } from '../../../model/cluster/hold.ts';
-import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import {
   getNoUpgradeSkipReason,
@@ -25,6 +23,7 @@ import {
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
+import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
 import { buildNodeHealthBaseline, getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
 import {
@@ -79,25 +78,6 @@ export function buildManualNodePlan(name: string, cluster: ClusterState, config:
     ...omitUndefined({ note: describeStaleReplicas(name, cluster, config) }),
   };
 }
-
-/** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
-export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
-  if (config.excluded_nodes.includes(node.name))
-    return { why: 'excluded by excluded_nodes', lift: `remove ${node.name} from excluded_nodes` };
-  if (only.length > 0 && !only.includes(node.name)) return { why: 'not selected with --node', lift: `add --node ${node.name}` };
-  if (!node.host.answered) return { why: `does not answer: ${node.host.why}`, lift: fixAndRecheck };
-  const { hold } = node.host.facts;
-  if (hold.known && hold.value !== 'none') {
-    const summary = formatHoldSummary(hold.value.text);
-    return {
-      why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
-      lift: `proxroll unhold ${node.name}, or remove that file`,
-    };
-  }
-  return undefined;
-}
-
-const fixAndRecheck = 'fix that, then: proxroll check';
 
 export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan } | { readonly kind: 'left'; readonly reason: SkipReason };
 

@@ -11,7 +11,7 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { listPlannedCephRestarts, type RestartCephStep } from '../../../model/plan/step.ts';
 import { describeSkippedCephRestart, planCephRestarts, predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
-import { findNodeSkipReason } from '../plan/plan.ts';
+import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { mayCephRestartHaveBegun } from '../steps/ceph-restart.ts';
 import { admitCephRestarts } from './admit-turn.ts';
 import { waitForNodeFacts, waitForHealthyCeph } from '../steps/wait-for-checks.ts';

@@ -9,7 +9,8 @@ import { type NodeHealthBaseline, type Step, buildNodeStepId } from '../../../mo
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
-import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
+import { buildNodePlan } from '../plan/plan.ts';
+import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
 import { decideReboot } from '../plan/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';

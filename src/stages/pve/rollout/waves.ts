@@ -10,7 +10,7 @@ import { isEmptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
-import { findNodeSkipReason } from '../plan/plan.ts';
+import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
