@@ -3,7 +3,7 @@ import type { Config } from '../config/schema.ts';
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Ports } from '../ports/ports.ts';
-import type { RecoveryProbeTarget } from './safety/recovery-gate.ts';
+import type { ProbeResult } from '../gates/recovery.ts';
 import type { RunState } from './journal/run-state.ts';
 import type { QuorumVotes } from '../model/run/event.ts';
 import type { Finding } from '../model/run/finding.ts';
@@ -134,6 +134,12 @@ export interface MachinePatchStage {
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
+}
+
+export interface RecoveryProbeTarget {
+  readonly subject: string;
+  readonly expected: readonly string[];
+  probe(): Promise<readonly ProbeResult[]>;
 }
 
 export interface PackageListRefresh {

@@ -3,7 +3,8 @@ import { listDownNodesAndGuests, omitDuplicateGuestProbes } from '../../gates/re
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { GuestHealthBaseline, HealthProblem } from '../../model/run/health.ts';
 import type { RunContext } from '../run-context.ts';
-import { buildGuestRecoveryProbeTargets, waitForRecovery, type RecoveryProbeTarget } from './recovery-gate.ts';
+import { buildGuestRecoveryProbeTargets, waitForRecovery } from './recovery-gate.ts';
+import type { RecoveryProbeTarget } from '../runtime.ts';
 
 /** The timeout is short, because every machine was already verified once and only a brief outage has to be tolerated. */
 const timeoutMs = 3 * 60_000;

@@ -10,18 +10,13 @@ import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
 import type { RunContext } from '../run-context.ts';
+import type { RecoveryProbeTarget } from '../runtime.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { listGuestProbes, probeGuest } from './guest-probes.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { defaultMaxPollMs, waitUntil, type PollResult, type Wait } from '../steps/wait.ts';
 import { retryTransientErrors } from '../steps/retry.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
-
-export interface RecoveryProbeTarget {
-  readonly subject: string;
-  readonly expected: readonly string[];
-  probe(): Promise<readonly ProbeResult[]>;
-}
 
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;

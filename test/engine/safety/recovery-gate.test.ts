@@ -7,8 +7,8 @@ import {
   recordGuestHealthBaselines,
   waitForRecovery,
   waitForRestartedGuestsOrPause,
-  type RecoveryProbeTarget,
 } from '../../../src/engine/safety/recovery-gate.ts';
+import type { RecoveryProbeTarget } from '../../../src/engine/runtime.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/steps/transient-errors.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';

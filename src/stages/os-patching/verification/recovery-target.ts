@@ -4,7 +4,7 @@ import { runQueries } from '../../../clients/core/query.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import type { RecoveryProbeTarget } from '../../../engine/safety/recovery-gate.ts';
+import type { RecoveryProbeTarget } from '../../../engine/runtime.ts';
 import { listPassingServiceChecks } from './service-probes.ts';
 import { refreshMachineConnectionTarget, getListRecordedBeforePatching } from '../steps/define-step.ts';
 
