@@ -177,15 +177,34 @@ test('each node folder imports only the folders before it', () => {
   );
 });
 
-for (const folder of ['sim', 'src/web', 'src/report', 'src/notifications', 'src/metrics', 'src/logging'])
-  test(`${folder} has no import cycles`, () => {
-    const left = new Map(readSources(folder).map(({ path, imports }) => [path, imports.filter((other) => other.startsWith(`${folder}/`))]));
-    for (let before = 0; before !== left.size;) {
-      before = left.size;
-      for (const [path, imports] of left) if (imports.every((other) => !left.has(other))) left.delete(path);
-    }
-    assert.deepEqual([...left.keys()], [], 'those of a circle, and who imports them');
+/** Returns each group of files that import one another, directly or indirectly. Imports of types count too. */
+function findImportCycles(files: readonly Pick<Source, 'path' | 'imports'>[]): readonly (readonly string[])[] {
+  const importsByPath = new Map(files.map(({ path, imports }) => [path, imports]));
+  const reach = (path: string, seen = new Set<string>()): ReadonlySet<string> => {
+    for (const other of importsByPath.get(path) ?? []) if (!seen.has(other)) reach(other, seen.add(other));
+    return seen;
+  };
+  const reached = new Map(files.map(({ path }) => [path, reach(path)]));
+  return [...reached].flatMap(([path, others]) => {
+    const cycle = [...others].filter((other) => reached.get(other)?.has(path) === true).sort();
+    return cycle[0] === path ? [cycle] : [];
   });
+}
+
+test('recognises an import cycle', () => {
+  const imports = { a: ['b'], b: ['c', 'e'], c: ['d'], d: ['b'], e: [] };
+  assert.deepEqual(findImportCycles(Object.entries(imports).map(([path, others]) => ({ path, imports: others }))), [['b', 'c', 'd']]);
+});
+
+test('there are no import cycles, except between the types of the run context, the runtime and the step handlers', () => {
+  // These types are recursive: a handler receives the context, whose runtime holds the stages with their handlers.
+  const recursiveTypes = ['src/engine/run-context.ts', 'src/engine/runtime.ts', 'src/engine/steps/step-handler.ts'];
+  assert.deepEqual(findImportCycles(sources), [recursiveTypes]);
+  const valueImports = sources
+    .filter(({ path }) => recursiveTypes.includes(path))
+    .flatMap(({ text }) => text.match(/^import (?!type )[^;]*\/(run-context|runtime|step-handler)\.ts';/gm) ?? []);
+  assert.deepEqual(valueImports, []);
+});
 
 test('every folder in src has a rule', () => {
   const folders = new Set(readSources('src').map((source) => source.path.split('/').slice(0, 2).join('/')));
