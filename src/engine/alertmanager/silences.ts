@@ -97,7 +97,7 @@ function getState({ perRun }: RunContext): SilenceState {
   return (perRun.silences ??= { queue: Promise.resolve(), ending: new Set(), leaseMs: undefined });
 }
 
-function listSilenceChanges(context: RunContext): readonly SilenceChange[] {
+export function listSilenceChanges(context: RunContext): readonly SilenceChange[] {
   return context.state().loans.filter((change) => change.kind === 'silence');
 }
 

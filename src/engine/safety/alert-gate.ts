@@ -2,8 +2,9 @@
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
 import { judgeAlertmanager, judgeAlertsDuringOutage } from '../../gates/alerts.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { listGuestsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { readAlertmanagerFacts } from '../alertmanager/connection.ts';
+import { listSilenceChanges } from '../alertmanager/silences.ts';
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import type { Obstacle } from './obstacles.ts';
@@ -23,7 +24,7 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
   const { runtime } = context;
   const settings = getAlertmanagerConfig(runtime.config);
   if (settings === undefined || settings.wait_for.length === 0) return undefined;
-  const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? listSilencesOfStoppedGuests(context) : []);
+  const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? listSilencesOfStoppedGuests(context) : undefined);
   const blocker = areGuestsDown ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
   if (blocker === undefined) return undefined;
   const { what, seen, next } = blocker;
@@ -38,10 +39,10 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
 }
 
 function listSilencesOfStoppedGuests(context: RunContext): readonly DesiredSilence[] {
-  const { loans: changes } = context.state();
-  const stopped = listVmidsAwaitingStart(changes);
-  const titles = changes.flatMap((change) => ('vmid' in change && stopped.includes(change.vmid) ? change.title : []));
-  return changes.flatMap((change) => (change.kind === 'silence' && titles.includes(change.subject) ? change.silences : []));
+  const titles = listGuestsAwaitingStart(context.state().loans).map(({ title }) => title);
+  return listSilenceChanges(context)
+    .filter(({ subject }) => titles.includes(subject))
+    .flatMap(({ silences }) => silences);
 }
 
 /** Returns true if the run has shut down a guest for this node, and has not started it again yet. */
@@ -49,5 +50,5 @@ export function areGuestsDownForNode(node: string, context: RunContext): boolean
   const changes = context
     .state()
     .loans.filter((change) => 'home' in change && [change.home, 'sake' in change && change.sake].includes(node));
-  return listVmidsAwaitingStart(changes.filter(({ kind }) => kind !== 'guest-left')).length > 0;
+  return listGuestsAwaitingStart(changes.filter(({ kind }) => kind !== 'guest-left')).length > 0;
 }

@@ -113,9 +113,13 @@ export function isAwaitingOfflineServer(change: TemporaryChange, changes: readon
 }
 
 /** Lists the guests that the run will start once their node is back, unless the node starts them itself. */
-export function listVmidsAwaitingStart(changes: readonly TemporaryChange[]): readonly number[] {
+export function listGuestsAwaitingStart(changes: readonly TemporaryChange[]): readonly TemporaryGuestChange[] {
   const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];
-  return changes.flatMap((change) => ('vmid' in change && kinds.includes(change.kind) ? [change.vmid] : []));
+  return changes.flatMap((change) => ('vmid' in change && kinds.includes(change.kind) ? [change] : []));
+}
+
+export function listVmidsAwaitingStart(changes: readonly TemporaryChange[]): readonly number[] {
+  return listGuestsAwaitingStart(changes).map(({ vmid }) => vmid);
 }
 
 /** Returns the arguments of `ceph osd set-group` and `ceph osd unset-group` for a `noout` change. */
