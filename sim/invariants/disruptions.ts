@@ -1,6 +1,6 @@
 /** Picks the commands that begin a disruption out of the world's log. Several invariants restrict when that may happen. */
 import { getFaultEffect, type TimedWorldCommand } from '../world/events.ts';
-import type { RunHistory } from './history.ts';
+import { splitIntoRuns, type RunHistory } from './history.ts';
 
 /** A command that arrives this shortly after a change was already on its way. */
 export const commandLatencyMs = 10_000;
@@ -15,7 +15,7 @@ export interface Disruption {
 export function listDisruptions(history: RunHistory): readonly Disruption[] {
   const { commands } = history.world.log;
   return commands
-    .filter((command, index) => isDisruptive(command, commands.slice(0, index), commands.slice(index + 1)))
+    .filter((command, index) => isDisruptive(command, commands.slice(0, index), commands.slice(index + 1), history))
     .filter((command) => !isShutdownForRollback(command, history))
     .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
 }
@@ -29,17 +29,33 @@ function isShutdownForRollback({ action, machine, atMs }: TimedWorldCommand, { j
   return last?.type === 'step.started' && last.step.endsWith('/shut-down');
 }
 
-function isDisruptive(command: TimedWorldCommand, earlier: readonly TimedWorldCommand[], later: readonly TimedWorldCommand[]): boolean {
+function isDisruptive(
+  command: TimedWorldCommand,
+  earlier: readonly TimedWorldCommand[],
+  later: readonly TimedWorldCommand[],
+  history: RunHistory,
+): boolean {
   if (!('vmid' in command)) return command.action !== 'unhold';
   if (!command.wasUp || ['snapshot', 'rollback', 'unlock'].includes(command.action)) return false;
   const isSameGuest = (other: TimedWorldCommand): boolean => 'vmid' in other && other.vmid === command.vmid;
+  // The HA manager moves or recovers the guests of a node that the run has put into maintenance, without a command for each.
+  const wasMovedByHa = (home: string, { action, machine, at }: TimedWorldCommand): boolean =>
+    action === 'maintenance-on' && machine === home && findGuestNodeAt(command.vmid, at, history) === home;
   const goesHome = (move: TimedWorldCommand | undefined): boolean =>
-    move?.action === 'migrate' && earlier.some((other) => other.action === 'migrate' && isSameGuest(other) && other.node === move.to);
+    move?.action === 'migrate' &&
+    earlier.some((other) => (other.action === 'migrate' ? isSameGuest(other) && other.node === move.to : wasMovedByHa(move.to, other)));
   if (command.action === 'migrate') return !goesHome(command);
   if (command.action === 'restart') return true;
   // A guest is also shut down in order to roll it back, or to bring it home if it cannot migrate live.
   const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown' && other.action !== 'unlock');
   return next?.action !== 'rollback' && !goesHome(next);
+}
+
+function findGuestNodeAt(vmid: number, factIndex: number, { facts, world }: RunHistory): string | undefined {
+  const nodes = facts
+    .slice(0, factIndex)
+    .flatMap(({ event }) => ((event.type === 'guest.runs' || event.type === 'guest.moved') && event.vmid === vmid ? [event.node] : []));
+  return nodes.at(-1) ?? world.guests.find(vmid)?.spec.on;
 }
 
 /** A node that hangs executes the commands that it was sent only once it thaws. */
@@ -70,27 +86,35 @@ export function findStepBegunWhile(
   };
   return disruptions.find(({ command, decidedAtMs }) => {
     if (!isForbiddenThroughout(decidedAtMs, command.atMs)) return false;
-    const beganMs = findStepStartMs(command, history);
-    return beganMs === undefined || isForbiddenThroughout(beganMs - commandLatencyMs, beganMs);
+    const began = findStepStart(command, history);
+    return began === undefined || isForbiddenThroughout(began.earliestMs - commandLatencyMs, began.latestMs);
   });
 }
 
 /** Returns when the step that the command continues began, or `undefined` if the command begins one. A pause ends every step. */
-function findStepStartMs(command: TimedWorldCommand, { journal, world }: RunHistory): number | undefined {
-  const past = journal.filter(({ atMs }) => atMs <= command.atMs);
-  const sincePause = past.slice(past.map(({ event }) => event.type).lastIndexOf('run.paused') + 1);
+function findStepStart(
+  command: TimedWorldCommand,
+  { journal, world }: RunHistory,
+): { readonly earliestMs: number; readonly latestMs: number } | undefined {
+  const past = splitIntoRuns(journal.filter(({ atMs }) => atMs <= command.atMs)).at(-1) ?? [];
+  const resumedMs = past[past.map(({ event }) => event.type).lastIndexOf('run.paused') + 1]?.atMs;
+  if (resumedMs === undefined) return undefined;
   if (!('vmid' in command)) {
-    const sinceMs = sincePause[0]?.atMs ?? 0;
-    return world.log.commands.find((other) => other.atMs >= sinceMs && other.atMs < command.atMs && continues(command, other))?.atMs;
+    const first = world.log.commands.find((other) => other.atMs >= resumedMs && other.atMs < command.atMs && continues(command, other));
+    return first && { earliestMs: first.atMs, latestMs: first.atMs };
   }
   // A drain may wait for a backup before its first command, so only the journal shows when it began.
   const open = new Map<string, number>();
-  for (const { atMs, event } of sincePause) {
-    if (event.type === 'step.started' && /\/(drain|stop-guests|shut-guests)$/.test(event.step) && !open.has(event.step))
+  for (const { atMs, event } of past) {
+    if (event.type === 'step.started' && /\/(drain|stop-guests|shut-guests)$/.test(event.step) && (open.get(event.step) ?? -1) < resumedMs)
       open.set(event.step, atMs);
     if (event.type === 'step.done') open.delete(event.step);
+    if (event.type === 'node.done') for (const step of open.keys()) if (step.includes(`/${event.node}/`)) open.delete(step);
   }
-  return [...open.values()].at(-1);
+  if (open.size === 0) return undefined;
+  const startedMs = Math.max(...open.values());
+  // A step that a pause interrupted begins again at some time after the resume, without a journal entry.
+  return startedMs < resumedMs ? { earliestMs: resumedMs, latestMs: command.atMs } : { earliestMs: startedMs, latestMs: startedMs };
 }
 
 function continues(command: TimedWorldCommand, first: TimedWorldCommand): boolean {

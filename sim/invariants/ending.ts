@@ -1,16 +1,17 @@
 /** Checks that a finished run reports everything that is down, because nobody would otherwise look for it. */
-import type { RunHistory, TimedJournalEvent } from './history.ts';
+import { splitIntoRuns, type RunHistory, type TimedJournalEvent } from './history.ts';
 import type { RunEventPayload } from '../../src/model/run/event.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
 
 export function checkOutagesReported(history: RunHistory): string | undefined {
-  for (const [index, entry] of history.journal.entries()) {
-    if (entry.event.type !== 'run.finished') continue;
-    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), entry.event);
-    if (what !== undefined) return `${what}, but the final report does not mention it`;
-  }
+  for (const run of splitIntoRuns(history.journal))
+    for (const [index, entry] of run.entries()) {
+      if (entry.event.type !== 'run.finished') continue;
+      const what = findUnreportedOutage(history, entry, run.slice(0, index), entry.event);
+      if (what !== undefined) return `${what}, but the final report does not mention it`;
+    }
   return undefined;
 }
 

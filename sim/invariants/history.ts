@@ -88,6 +88,12 @@ export function getConfigAt({ processes, config }: Pick<RunHistory, 'processes' 
   return raw === undefined ? config : configSchema.parse(raw);
 }
 
+/** Splits the journal into its runs. An operator may cancel a run and start another one. */
+export function splitIntoRuns(journal: RunHistory['journal']): readonly RunHistory['journal'][] {
+  const starts = journal.flatMap(({ event }, index) => (event.type === 'run.began' ? [index] : []));
+  return starts.map((start, position) => journal.slice(start, starts[position + 1]));
+}
+
 /** Calls `check` for each event of one type and returns the first violation that it reports. */
 export function findFirstViolation<Type extends WorldEvent['type']>(
   facts: readonly WorldLogEntry[],

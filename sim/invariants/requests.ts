@@ -45,7 +45,8 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
   if (kind !== 'cancel' || !journal.some(({ atMs, event }) => event.type === 'run.finished' && atMs > fromMs && atMs < untilMs))
     return undefined;
   const past = journal.filter(({ atMs }) => atMs <= fromMs + commandLatencyMs).map(({ event }) => event);
-  const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : [])).at(-1);
+  // A machine that a revision has dropped from the plan is not left undone by the cancellation.
+  const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' || event.type === 'plan.revised' ? [event.plan] : [])).at(-1);
   for (const { node: name, steps, set } of [...(plan?.tracks ?? []), ...(plan?.machines ?? [])]) {
     const machine = world.findNode(name) ?? world.findMachine(name);
     if (machine === undefined || past.some((event) => event.type === 'node.done' && event.node === name)) continue;

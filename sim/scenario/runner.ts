@@ -288,9 +288,13 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     );
   const startTimerAfter = (ms: number): void => {
     const ended = earlierEndings.length;
-    world.timers.after(ms, () => {
-      if (earlierEndings.length === ended && !agent.alive) injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
-    });
+    const fireTimer = (): void => {
+      const node = world.node(scenario.ownNode);
+      // The systemd of a frozen node fires the timer once the node continues.
+      if (node.hung) node.deferredTimers.push(fireTimer);
+      else if (earlierEndings.length === ended && !agent.alive) injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
+    };
+    world.timers.after(ms, fireTimer);
   };
   /** The operator leaves a running agent alone and waits for a node that is down. A later failure schedules its own restart. */
   const startAgain = (policy: ResumePolicy, ending: ScenarioEnding, afterMs = policy.afterMs): void => {
