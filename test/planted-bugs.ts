@@ -566,7 +566,8 @@ do:
     ports: (real) => {
       const { clock } = real;
       const hiddenMs = clock.elapsed() > 3_600_000 ? 3_600_000 : 0;
-      return { ...real, clock: { ...clock, now: () => clock.now() - hiddenMs } };
+      const uptime = () => ({ bootId: 'planted', uptimeMs: clock.elapsed() - hiddenMs });
+      return { ...real, clock: { ...clock, now: () => clock.now() - hiddenMs, uptime } };
     },
   },
   {

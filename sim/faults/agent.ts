@@ -46,5 +46,7 @@ export const agentFaultSyntax = [
   defineFaultSyntax({ disk: z.enum(['full', 'roomy']) }, ({ disk }) =>
     disk === 'full' ? agentFaults.diskFull() : agentFaults.diskRoomy(),
   ),
-  defineFaultSyntax({ clock: z.literal('jumps'), by: timeSpanSchema }, ({ by }) => agentFaults.clockJumps(by)),
+  defineFaultSyntax({ clock: z.enum(['jumps', 'is-set-back']), by: timeSpanSchema }, ({ clock, by }) =>
+    agentFaults.clockJumps(clock === 'jumps' ? by : -by),
+  ),
 ];

@@ -136,10 +136,14 @@ export class SimAgent<T> {
 
   /** Returns the clock for one process. After that process has died, its sleeps never resolve. */
   #clock(instance: object): Clock {
-    const { clock } = this.#options;
+    const { clock, world, ownNode } = this.#options;
     return {
       now: () => clock.now() + this.clockAheadMs,
       elapsed: () => clock.elapsed(),
+      uptime: () => {
+        const { bootId, kernelAtMs, bootedAtMs } = world.node(ownNode);
+        return { bootId: bootId.split('+')[0] ?? '', uptimeMs: clock.now() - (kernelAtMs ?? bootedAtMs) };
+      },
       sleep: (ms, signal) => clock.sleep(ms, signal).then(() => (this.#instance === instance ? undefined : hangForever())),
     };
   }

@@ -12,6 +12,9 @@ import { readControlRequest, type ControlRequestReader } from './lifecycle/contr
 import type { PerRunState } from './per-run-state.ts';
 import type { Runtime } from './runtime.ts';
 import type { RemoteJobWatcherMap } from './steps/remote-jobs.ts';
+import { measureAge } from '../model/time/age.ts';
+import type { Timekeeper } from './journal/timekeeper.ts';
+import { readTimeline } from './journal/timeline.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext extends ControlRequestReader {
@@ -21,6 +24,7 @@ export interface RunContext extends ControlRequestReader {
   readonly watches: RemoteJobWatcherMap;
   readonly perRun: PerRunState;
   readonly state: () => RunState;
+  readonly timekeeper: Timekeeper;
   /** Appends an event to the journal, and resolves once it is on disk. */
   readonly record: (event: RunEvent) => Promise<void>;
   /** This signal is aborted when the process is asked to stop. Waits then end early, and nothing new is started. */
@@ -63,9 +67,10 @@ export function createRunContext(
   discover: () => Promise<ClusterState>,
 ): RunContext {
   const { clock } = runtime.ports;
+  const { timekeeper } = journal;
   let current = initialState;
   // The initial state may already be old, because taking the lock can take a while.
-  let discoveredAtMs = clock.elapsed() - Math.max(0, clock.now() - initialState.takenAtMs);
+  let discoveredAtMs = clock.elapsed() - measureAge(timekeeper.readTimeline(), initialState.takenAtMs).ms;
   let prefetched: { readonly beganMs: number; readonly discovery: Promise<ClusterState> } | undefined;
   hosts.updateNodes(initialState);
   return {
@@ -75,6 +80,7 @@ export function createRunContext(
     perRun: {},
     stop,
     state: () => journal.state,
+    timekeeper,
     record: async (event) => {
       if (!confirmingEvents.includes(event.type)) prefetched = undefined;
       await journal.record(event);
@@ -89,7 +95,7 @@ export function createRunContext(
     refreshClusterState: async () => {
       const reusable = prefetched !== undefined && clock.elapsed() - prefetched.beganMs < maxPrefetchAgeMs ? prefetched : undefined;
       prefetched = undefined;
-      const { beganMs, discovery } = reusable ?? { beganMs: clock.elapsed(), discovery: discover() };
+      const { beganMs, discovery } = reusable ?? { beganMs: clock.elapsed(), discovery: timekeeper.observeCluster(discover) };
       const next = await discovery;
       current = { ...next, guests: mapQueryResult(next.guests, (guests) => withPeakMemoryUsage(guests, current.guests)) };
       discoveredAtMs = beganMs;
@@ -97,7 +103,7 @@ export function createRunContext(
       return current;
     },
     prefetchClusterState: () => {
-      const discovery = discover();
+      const discovery = timekeeper.observeCluster(discover);
       // The caller of `refreshClusterState` receives any error, so it must not count as unhandled here.
       discovery.catch(() => undefined);
       prefetched = { beganMs: clock.elapsed(), discovery };
@@ -125,5 +131,5 @@ export function getLocalShell(context: RunContext): HostShell {
 /** Returns how long the step has been running, or 0 if it is not running. */
 export function getStepElapsedMs({ id }: Pick<Step, 'id'>, context: RunContext): number {
   const step = context.state().steps.get(id);
-  return step?.status === 'in-flight' ? context.runtime.ports.clock.now() - step.startedAtMs : 0;
+  return step?.status === 'in-flight' ? measureAge(readTimeline(context), step.startedAtMs).ms : 0;
 }

@@ -1,6 +1,7 @@
 /** Decides whether a guest may be rolled back to its snapshot automatically. A rollback discards all data written after the snapshot. */
 import type { GuestKind } from '../model/guests/guest.ts';
 import type { PauseCode } from '../model/run/pause.ts';
+import type { Age } from '../model/time/age.ts';
 
 /** A guest is rolled back automatically only within this time after its snapshot, which limits how much data can be lost. */
 export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
@@ -12,10 +13,10 @@ export interface RollbackDecisionInput {
   readonly isHaManaged: boolean;
   readonly isSnapshotOfThisRun: boolean;
   /**
-   * The time since the snapshot was requested, or `undefined` if unknown. The guest may have written data at any point in that time: it may
+   * The time since the snapshot was requested, or `undefined` if there is no snapshot. The guest may have written data at any point in that time: it may
    * accept mail even while proxroll cannot reach it, and someone may have started it while the run was paused.
    */
-  readonly snapshotAgeMs: number | undefined;
+  readonly snapshotAge: Age | undefined;
   /** The result of {@link isGuestFailureCausedByUpgrade} for the guest's failure. */
   readonly isCausedByUpgrade: boolean;
 }
@@ -25,14 +26,12 @@ export type RollbackRefusal = 'not-enabled' | 'ha-managed' | 'foreign-snapshot' 
 export type RollbackDecision = { readonly allowed: true } | { readonly allowed: false; readonly reason: RollbackRefusal };
 
 export function decideRollback(facts: RollbackDecisionInput): RollbackDecision {
-  const { snapshotAgeMs = Number.NaN } = facts;
   if (facts.setting !== true) return refuse('not-enabled');
   if (facts.isHaManaged) return refuse('ha-managed');
   if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');
   if (!facts.isCausedByUpgrade) return refuse('other-cause');
-  if (snapshotAgeMs > maxAutoRollbackSnapshotAgeMs) return refuse('too-old');
-  // A negative age means that the clock was set back.
-  return snapshotAgeMs >= 0 ? { allowed: true } : refuse('age-unknown');
+  if (facts.snapshotAge?.isCertain !== true) return refuse('age-unknown');
+  return facts.snapshotAge.ms <= maxAutoRollbackSnapshotAgeMs ? { allowed: true } : refuse('too-old');
 }
 
 function refuse(reason: RollbackRefusal): RollbackDecision {

@@ -1,3 +1,5 @@
+import type { KernelUptime } from '../model/time/clock-changes.ts';
+
 /**
  * All code reads the time and sets timers through this interface, so that the simulator can substitute a fake clock. `test/tidy.test.ts`
  * enforces this rule.
@@ -7,6 +9,8 @@ export interface Clock {
   now(): number;
   /** Returns monotonic milliseconds since an arbitrary point in this process. */
   elapsed(): number;
+  /** Returns the kernel's uptime, which is monotonic across processes. It is not available on every system. */
+  uptime?(): KernelUptime | undefined;
   /** Resolves after `ms`, or as soon as `signal` is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }

@@ -13,13 +13,13 @@ const prompt: RollbackDecisionInput = {
   setting: true,
   isHaManaged: false,
   isSnapshotOfThisRun: true,
-  snapshotAgeMs: 120_000,
+  snapshotAge: { ms: 120_000, isCertain: true },
   isCausedByUpgrade: true,
 };
 
-for (const snapshotAgeMs of [0, 120_000, 1_800_000])
-  test(`allows a rollback ${snapshotAgeMs} ms after the snapshot`, () => {
-    assert.deepEqual(decideRollback({ ...prompt, snapshotAgeMs }), { allowed: true });
+for (const ms of [0, 120_000, 1_800_000])
+  test(`allows a rollback ${ms} ms after the snapshot`, () => {
+    assert.deepEqual(decideRollback({ ...prompt, snapshotAge: { ms, isCertain: true } }), { allowed: true });
   });
 
 const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisionInput>, reason: RollbackRefusal])[] = [
@@ -28,11 +28,10 @@ const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisi
   ['of an HA guest', { isHaManaged: true }, 'ha-managed'],
   ['to the snapshot of an earlier run', { isSnapshotOfThisRun: false }, 'foreign-snapshot'],
   ['for a failure that the upgrade did not cause', { isCausedByUpgrade: false }, 'other-cause'],
-  ['just over 30 minutes after the snapshot', { snapshotAgeMs: 1_800_001 }, 'too-old'],
-  ['a week after the snapshot', { snapshotAgeMs: 604_800_000 }, 'too-old'],
-  ['when the age is missing', { snapshotAgeMs: undefined }, 'age-unknown'],
-  ['when the age is not a number', { snapshotAgeMs: Number.NaN }, 'age-unknown'],
-  ['when the clock was set back to before the snapshot', { snapshotAgeMs: -1 }, 'age-unknown'],
+  ['just over 30 minutes after the snapshot', { snapshotAge: { ms: 1_800_001, isCertain: true } }, 'too-old'],
+  ['a week after the snapshot', { snapshotAge: { ms: 604_800_000, isCertain: true } }, 'too-old'],
+  ['when the age is missing', { snapshotAge: undefined }, 'age-unknown'],
+  ['when the age is uncertain, however young the snapshot seems', { snapshotAge: { ms: 1000, isCertain: false } }, 'age-unknown'],
 ];
 for (const [title, facts, reason] of refusals)
   test(`refuses a rollback ${title}`, () => {

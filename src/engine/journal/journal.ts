@@ -8,6 +8,8 @@ import type { Clock } from '../../ports/clock.ts';
 import { FileTooLargeError, DiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
+import type { ClockReading, ClockStamp } from '../../model/time/clock-changes.ts';
+import { Timekeeper } from './timekeeper.ts';
 
 /** Increase this when the meaning of an entry changes. A journal with a different version is refused. */
 const journalVersion = 1;
@@ -15,6 +17,7 @@ const journalVersion = 1;
 type Listener = (entry: JournalEntry, state: RunState) => void;
 
 export class Journal {
+  readonly timekeeper: Timekeeper;
   #state: RunState;
   #seq: number;
   #hash: string;
@@ -23,9 +26,10 @@ export class Journal {
 
   private constructor(
     private readonly store: StateStore,
-    private readonly clock: Clock,
+    clock: Clock,
     parsed: ParsedJournal,
   ) {
+    this.timekeeper = new Timekeeper(clock, parsed.clockReadings);
     this.#state = parsed.state;
     this.#seq = parsed.entries.length;
     this.#hash = parsed.lastHash;
@@ -37,7 +41,7 @@ export class Journal {
    * @throws DiskFullAtStartError
    */
   static async begin(store: StateStore, clock: Clock, began: RunEvent & { type: 'run.began' }): Promise<Journal> {
-    const { line } = serializeEntry({ v: journalVersion, seq: 0, at: clock.now(), event: began }, '');
+    const { line } = serializeEntry({ v: journalVersion, seq: 0, at: clock.now(), event: began }, clock.uptime?.(), '');
     try {
       await store.append(getJournalPath(began.run), line);
     } catch (error) {
@@ -83,10 +87,12 @@ export class Journal {
   }
 
   async #write(event: RunEvent): Promise<void> {
-    const entry: JournalEntry = { v: journalVersion, seq: this.#seq, at: this.clock.now(), event };
+    const reading = this.timekeeper.read();
+    const entry: JournalEntry = { v: journalVersion, seq: this.#seq, at: reading.atMs, event };
     const next = applyJournalEntry(this.#state, entry);
-    const { line, hash } = serializeEntry(entry, this.#hash);
+    const { line, hash } = serializeEntry(entry, reading.stamp, this.#hash);
     await this.store.append(getJournalPath(this.#state.run), line);
+    this.timekeeper.confirm(reading);
     this.#state = next;
     this.#seq += 1;
     this.#hash = hash;
@@ -97,6 +103,8 @@ export class Journal {
 export interface ParsedJournal {
   readonly state: RunState;
   readonly entries: readonly JournalEntry[];
+  /** One reading for each entry. */
+  readonly clockReadings: readonly ClockReading[];
   readonly lastHash: string;
   /** The length of an incomplete last line, or 0 if there is none. */
   readonly tornBytes: number;
@@ -106,6 +114,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   const end = text.lastIndexOf('\n') + 1;
   const cached = lastRead?.run === run && text.startsWith(lastRead.text) ? lastRead : undefined;
   const entries: JournalEntry[] = [...(cached?.entries ?? [])];
+  const clockReadings: ClockReading[] = [...(cached?.clockReadings ?? [])];
   let state = cached?.state;
   const reduce = createJournalReducer(state);
   let lastHash = cached?.lastHash ?? '';
@@ -115,9 +124,10 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     .slice(0, -1)) {
     const index = entries.length;
     try {
-      const entry = parseLine(index, line, lastHash);
+      const { entry, stamp } = parseLine(index, line, lastHash);
       state = reduce(entry);
       entries.push(entry);
+      clockReadings.push({ atMs: entry.at, stamp });
     } catch (error) {
       const why = error instanceof DamagedLineError ? error.message : `contradicts the lines before it (${(error as Error).message})`;
       throw new JournalDamagedError(run, `line ${index + 1} ${why}`, state);
@@ -125,8 +135,8 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     lastHash = hashLine(line);
   }
   if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
-  lastRead = { run, text: text.slice(0, end), state, entries, lastHash };
-  return { state, entries, lastHash, tornBytes: text.length - end };
+  lastRead = { run, text: text.slice(0, end), state, entries, clockReadings, lastHash };
+  return { state, entries, clockReadings, lastHash, tornBytes: text.length - end };
 }
 
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
@@ -167,14 +177,14 @@ export async function readJournalText(store: StateStore, run: string): Promise<s
 
 class DamagedLineError extends Error {}
 
-function parseLine(index: number, line: string, before: string): JournalEntry {
+function parseLine(index: number, line: string, before: string): { readonly entry: JournalEntry; readonly stamp: ClockStamp | undefined } {
   let parsed: unknown;
   try {
     parsed = JSON.parse(line);
   } catch {
     throw new DamagedLineError('is not JSON');
   }
-  const entry = parsed as Partial<JournalEntry> & { before?: string };
+  const entry = parsed as Partial<JournalEntry> & { before?: string; clock?: ClockStamp };
   if (entry.v !== journalVersion)
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads version ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
@@ -182,11 +192,15 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
   if (entry.seq !== index || entry.before !== before)
     throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
-  return { v: journalVersion, seq: index, at: entry.at, event: entry.event };
+  return { entry: { v: journalVersion, seq: index, at: entry.at, event: entry.event }, stamp: entry.clock };
 }
 
-function serializeEntry({ v, seq, at, event }: JournalEntry, before: string): { line: string; hash: string } {
-  const line = JSON.stringify({ v, seq, at, before, event });
+function serializeEntry(
+  { v, seq, at, event }: JournalEntry,
+  clock: ClockStamp | undefined,
+  before: string,
+): { line: string; hash: string } {
+  const line = JSON.stringify({ v, seq, at, before, event, clock });
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 

@@ -1,7 +1,7 @@
 /** Gives steps the data with which they measure ages and timeouts. */
 import type { Timeline } from '../../model/time/age.ts';
-import type { RunContext } from '../run-context.ts';
+import type { Timekeeper } from './timekeeper.ts';
 
-export function readTimeline(context: RunContext): Timeline {
-  return { nowMs: context.runtime.ports.clock.now(), clockChanges: [] };
+export function readTimeline({ timekeeper }: { readonly timekeeper: Timekeeper }): Timeline {
+  return timekeeper.readTimeline();
 }

@@ -48,6 +48,8 @@ import { findDrainedNode } from '../journal/drained-node.ts';
 import { readAndClearUndrainRequest, withUndrainAdvice } from './undrain-request.ts';
 import { releaseLockOfEndedDrain } from './lost-drain.ts';
 import { createWaitContext } from '../steps/wait.ts';
+import { isAtOrAfter, type Timeline } from '../../model/time/age.ts';
+import { readTimeline } from '../journal/timeline.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -279,7 +281,14 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
       ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
       ...omitUndefined({ accepted }),
     });
-    return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
+    return executeRun(
+      runtime,
+      options,
+      journal,
+      first,
+      taken.lock,
+      isFreshFromPause(unfinished, readTimeline(journal)) ? 'pause' : 'middle',
+    );
   });
 }
 
@@ -288,14 +297,15 @@ const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
 /**
  * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.
  */
-function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
+function isFreshFromPause({ phase, pauses, steps }: RunState, timeline: Timeline): boolean {
   if (phase === 'paused') return true;
   const resumedAtMs = pauses.at(-1)?.endedAtMs;
   if (resumedAtMs === undefined) return false;
-  const lastAtMs = (stepState: StepState) =>
-    stepState.status === 'done' ? stepState.endedAtMs : stepState.status === 'in-flight' ? stepState.startedAtMs : 0;
+  const hasRunSince = (stepState: StepState): boolean =>
+    stepState.status !== 'waiting' &&
+    isAtOrAfter(timeline, stepState.status === 'done' ? stepState.endedAtMs : stepState.startedAtMs, resumedAtMs);
   return ![...steps.values()].some(
-    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && lastAtMs(stepState) >= resumedAtMs,
+    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && hasRunSince(stepState),
   );
 }
 
@@ -369,7 +379,7 @@ async function waitForClusterAndLock(
   const what = `${node} cannot read the state of the cluster`;
   const initialState = await retryTransientErrors(
     { ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
-    () => runtime.stages.nodes.discover(runtime),
+    () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
     createWaitContext(runtime.ports.clock, { stop }),
   );
   const next = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;

@@ -97,8 +97,7 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
   if (verification === undefined || isStoppedByRun(node, context)) return;
   // A pause has brought a server back online, and a step that needs it offline would then cut off its clients.
   const restoresService = (step: MachineStep) =>
-    findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true &&
-    listStepsToRepeatBefore(step, context.state()).length === 0;
+    findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true && listStepsToRepeatBefore(step, context).length === 0;
   if (!(await executeAll(steps.filter((step) => step === verification || restoresService(step))))) return;
   // The restart is the real test of the upgrade, so the snapshot stays until then.
   if ((await listRestartNotesAfterCancellation(machinePlan, context)).length > 0 || !(await executeAll(snapshotRemoval))) return;

@@ -223,7 +223,7 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
     for (const step of steps) {
       // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
       if (isRestartStep(step)) release = await restarts.acquire();
-      const repeated = listStepsToRepeatBefore(step, context.state());
+      const repeated = listStepsToRepeatBefore(step, context);
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
       for (const due of [...repeated, step]) {
         await executeMachineStep(due, mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context);

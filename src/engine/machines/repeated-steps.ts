@@ -4,8 +4,10 @@
  */
 import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
-import type { RunState } from '../journal/run-state.ts';
+import type { RunContext } from '../run-context.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
+import { isAtOrAfter } from '../../model/time/age.ts';
+import { readTimeline } from '../journal/timeline.ts';
 
 const preparationKinds: readonly string[] = ['quiet', 'shut-guests', 'close'];
 const kindsNeedingPreparation: readonly string[] = [
@@ -21,7 +23,8 @@ const kindsNeedingPreparation: readonly string[] = [
 ];
 
 /** Lists the finished steps that have to run again before this one. */
-export function listStepsToRepeatBefore(next: MachineStep, state: RunState): readonly MachineStep[] {
+export function listStepsToRepeatBefore(next: MachineStep, context: RunContext): readonly MachineStep[] {
+  const state = context.state();
   const kind = getStepKindWithoutStage(next.kind);
   const status = state.steps.get(next.id)?.status;
   // A pause undoes nothing while an upgrade or restart is under way.
@@ -33,12 +36,14 @@ export function listStepsToRepeatBefore(next: MachineStep, state: RunState): rea
     return isPreparation && stepState?.status === 'done' ? [{ step, startedAtMs: stepState.startedAtMs }] : [];
   });
   const [first] = finished;
-  return first !== undefined && wasBackInServiceSince(next.node, first.startedAtMs, state) ? finished.map(({ step }) => step) : [];
+  return first !== undefined && wasBackInServiceSince(next.node, first.startedAtMs, context) ? finished.map(({ step }) => step) : [];
 }
 
-function wasBackInServiceSince(server: string, sinceMs: number, { pauses, loans, returned }: RunState): boolean {
-  if (!pauses.some(({ startedAtMs }) => startedAtMs >= sinceMs)) return false;
+function wasBackInServiceSince(server: string, sinceMs: number, context: RunContext): boolean {
+  const { pauses, loans, returned } = context.state();
+  const timeline = readTimeline(context);
+  if (!pauses.some(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, sinceMs))) return false;
   const isForServer = (change: TemporaryChange): boolean =>
     (change.kind === 'closed' && change.node === server) || (change.kind === 'guest-stopped' && change.sake === server);
-  return !loans.some(isForServer) || returned.some(({ loan, atMs }) => isForServer(loan) && atMs >= sinceMs);
+  return !loans.some(isForServer) || returned.some(({ loan, atMs }) => isForServer(loan) && isAtOrAfter(timeline, atMs, sinceMs));
 }

@@ -3,9 +3,10 @@ import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
+import { measureUnpausedMs } from '../../model/time/age.ts';
 import { parseMaintenanceWindow, getMaintenanceWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
+import { readTimeline } from '../journal/timeline.ts';
 
 const nextWindowHint = 'proxroll.timer will resume the run in the next window; to continue outside the windows: proxroll resume --now';
 
@@ -22,12 +23,11 @@ export interface PatchDurationEstimate {
  */
 export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
-  const nowMs = ports.clock.now();
   const state = context.state();
   const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
   const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
   assertWindowOpen(`${machine} was not started`, context);
-  const window = getConfiguredWindowStatus(config, nowMs);
+  const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
       what: `${machine} was not started: it would not finish before the maintenance window closes`,
@@ -35,7 +35,7 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       next: `make the window longer, or wait: ${nextWindowHint}`,
     });
   // Pauses do not count towards the time limit, because the next window may be a week away.
-  const lateMs = getDurationExcludingPausesMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
+  const lateMs = measureUnpausedMs(readTimeline(context), state.beganAtMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
       what: `${machine} was not started: the run would exceed its time limit`,

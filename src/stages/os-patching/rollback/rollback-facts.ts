@@ -5,7 +5,7 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
-import { measureAge } from '../../../model/time/age.ts';
+import { measureAge, type Age } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
@@ -17,10 +17,14 @@ import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } 
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
  * created the snapshot before it was interrupted.
  */
-export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
+function getSnapshotAge(step: MachineStep, context: RunContext): Age | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
-  const age = taken?.status === 'done' ? measureAge(readTimeline(context), taken.firstAtMs ?? taken.startedAtMs) : undefined;
-  return age?.isCertain === true ? age.ms : undefined;
+  return taken?.status === 'done' ? measureAge(readTimeline(context), taken.firstAtMs ?? taken.startedAtMs) : undefined;
+}
+
+/** Returns the best estimate of the snapshot's age, which is good enough for timing but not for allowing a rollback. */
+export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
+  return getSnapshotAge(step, context)?.ms;
 }
 
 export function decideGuestRollback(
@@ -33,7 +37,7 @@ export function decideGuestRollback(
     setting: getMachineSettings(context.runtime.config, step).snapshot,
     isHaManaged: isGuestUnderHa(step, context),
     isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
-    snapshotAgeMs: getSnapshotAgeMs(step, context),
+    snapshotAge: getSnapshotAge(step, context),
   });
 }
 
@@ -42,7 +46,7 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
   'ha-managed': 'the guest is managed by HA',
   'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
   'other-cause': 'the upgrade did not cause the failure',
-  'age-unknown': 'the age of the snapshot is unknown, so a rollback might discard too much data',
+  'age-unknown': 'the age of the snapshot is uncertain, so a rollback might discard too much data',
   'too-old': `a rollback would discard more than ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of data`,
 };
 
@@ -85,7 +89,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
 function describeAge(step: MachineStep, name: string, context: RunContext): string {
   // proxroll 0.3.0 and older reused a snapshot from an earlier run, so the name may not belong to this run.
   if (name !== getRunSnapshotName(context.state().run)) return 'from an earlier run';
-  const ageMs = getSnapshotAgeMs(step, context) ?? -1;
-  if (ageMs < 0) return 'age unknown: the clock was set back';
-  return `${formatDuration(ageMs)} old${ageMs > maxAutoRollbackSnapshotAgeMs ? ', too old for an automatic rollback' : ''}`;
+  const { ms, isCertain } = getSnapshotAge(step, context) ?? { ms: 0, isCertain: false };
+  if (!isCertain) return `probably ${formatDuration(ms)} old, which is too uncertain for an automatic rollback`;
+  return `${formatDuration(ms)} old${ms > maxAutoRollbackSnapshotAgeMs ? ', too old for an automatic rollback' : ''}`;
 }

@@ -14,6 +14,8 @@ import { getHostShell, getLocalShell, type RunContext } from '../../../engine/ru
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { guestStateQuery } from '../clients/guest-state.ts';
 import { guestAutostartTimeoutS, isAutostartingGuests } from './node-selectors.ts';
+import { measureAge } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 /**
  * Reads a guest's current status directly from the given node.
@@ -61,9 +63,9 @@ export async function readNodeBootState(node: string, context: RunContext): Prom
   };
 }
 
-/** Returns whether the node has booted since the wall-clock time `atMs`. */
-export function hasNodeBootedSince(atMs: number, { uptimeS }: NodeBootState, context: RunContext): boolean {
-  return context.runtime.ports.clock.now() - uptimeS * 1000 >= atMs;
+/** Returns whether the node has booted since a time that the run's state holds. */
+export function hasNodeBootedSince(atMs: number, { uptimeS }: Pick<NodeBootState, 'uptimeS'>, context: RunContext): boolean {
+  return uptimeS * 1000 <= measureAge(readTimeline(context), atMs).ms;
 }
 
 /**

@@ -11,6 +11,8 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { listHaServices } from './ha-settled.ts';
+import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 /** What else happens during the step that wants to interrupt a guest. */
 export interface InterruptionCircumstances {
@@ -76,11 +78,14 @@ const statusDelayMs = 30_000;
 function mayBeServer(vmid: number, server: NameServerLocation, context: RunContext): boolean {
   const { stoppedVmids = [], missingSinceMs } = server;
   if (missingSinceMs === undefined) return server.vmid === vmid;
+  const timeline = readTimeline(context);
+  const missingForMs = measureAge(timeline, missingSinceMs).ms;
   return (
     stoppedVmids.includes(vmid) ||
     listMovesOfGuest(context.state(), vmid).some(
-      ({ startedAtMs, endedAtMs = Number.POSITIVE_INFINITY }) =>
-        startedAtMs <= missingSinceMs && endedAtMs >= missingSinceMs - statusDelayMs,
+      ({ startedAtMs, endedAtMs }) =>
+        isAtOrAfter(timeline, missingSinceMs, startedAtMs) &&
+        (endedAtMs === undefined || measureAge(timeline, endedAtMs).ms <= missingForMs + statusDelayMs),
     )
   );
 }

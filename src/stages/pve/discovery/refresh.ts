@@ -11,6 +11,8 @@ import { readGuestAndHaState, getClusterSettings } from './observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';
+import { measureAge } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 export interface ClusterWithGuests {
   readonly snapshot: ClusterState;
@@ -59,7 +61,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
     ha: view.ha,
     ...getClusterSettings(view.cluster),
   };
-  const ageS = (context.runtime.ports.clock.now() - previous.takenAtMs) / 1000;
+  const ageS = measureAge(readTimeline(context), previous.takenAtMs).ms / 1000;
   const isNew = ({ status, uptimeS }: NodeResource) => (uptimeS === undefined ? status === 'unknown' : uptimeS < ageS);
   const booted = new Set([...rows.values()].flatMap((row) => (isNew(row) ? [row.name] : [])));
   return { snapshot: cluster, guests, booted };

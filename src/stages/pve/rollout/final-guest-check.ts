@@ -9,7 +9,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
-import { isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
+import { hasNodeBootedSince, isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { ShellError } from '../../../ports/shell.ts';
@@ -102,9 +102,8 @@ async function readOutdatedQemuVms(node: string, context: RunContext): Promise<O
       vmProcessesQuery,
       nodeUptimeQuery,
     ]);
-    const hasBooted =
-      upFor.known &&
-      context.runtime.ports.clock.now() - upFor.value.programsS * 1000 > (nodesDone.find((done) => done.node === node)?.atMs ?? beganAtMs);
+    const doneAtMs = nodesDone.find((done) => done.node === node)?.atMs ?? beganAtMs;
+    const hasBooted = upFor.known && hasNodeBootedSince(doneAtMs, { uptimeS: upFor.value.programsS }, context);
     if (!stale.known) return { ...stale, hasBooted };
     if (!vms.known) return { ...vms, hasBooted };
     const pids = new Set(stale.value.map(({ pid }) => pid));

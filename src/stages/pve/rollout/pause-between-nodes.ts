@@ -2,13 +2,14 @@
  * Pauses the run after one node is finished and before the next begins, when no guest is waiting to move back and no node is in
  * maintenance.
  */
-import type { Config } from '../../../config/schema.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { MachinePatchOutcome, RunState } from '../../../engine/journal/run-state.ts';
+import { isAtOrAfter } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 /**
  * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.
@@ -20,7 +21,7 @@ export async function pauseBeforeNodeIfRequested(node: string, context: RunConte
   const state = context.state();
   if (state.nodesDone.some((done) => done.node === node) || hasTurnStarted(node, state)) return;
   await pauseBetweenMachinesIfRequested(node, context);
-  const first = findCanaryNodeAwaitingReview(state, context.runtime.config.after_first_node);
+  const first = findCanaryNodeAwaitingReview(context);
   if (first === undefined) return;
   const kernel = getKernelAfterReboot(first.node, state);
   throw new PauseError('first-node.done', {
@@ -38,13 +39,16 @@ function hasTurnStarted(node: string, { waves }: RunState): boolean {
  * Returns the first patched node if the `after_first_node` setting requires the administrator to review it before the run continues. The
  * review counts as done if the run has paused for any reason since that node was patched.
  */
-export function findCanaryNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): MachinePatchOutcome | undefined {
+function findCanaryNodeAwaitingReview(context: RunContext): MachinePatchOutcome | undefined {
+  const state = context.state();
+  const wanted = context.runtime.config.after_first_node;
   if (wanted === 'go-on') return undefined;
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
     return stage === undefined && givenUp !== true && (packages > 0 || rebooted);
   });
   const [first, ...others] = wanted === 'wait' ? patched : patched.filter(({ node }) => hasNewKernel(node, state));
-  return first === undefined || others.length > 0 || (state.paused?.atMs ?? 0) >= first.atMs ? undefined : first;
+  if (first === undefined || others.length > 0) return undefined;
+  return state.paused !== undefined && isAtOrAfter(readTimeline(context), state.paused.atMs, first.atMs) ? undefined : first;
 }
 
 function hasNewKernel(node: string, state: RunState): boolean {

@@ -3,6 +3,8 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { redundancyStatusCommands, redundancySystemTitles } from '../../../model/cluster/storage-redundancy.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { formatDuration } from '../../../model/text/format.ts';
+import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 /** Ceph recovery, ZFS resilvering and other resyncs can take hours on slow disks, and no other node may go down until they finish. */
 export const healingTimeoutMs = 6 * 3_600_000;
@@ -29,12 +31,12 @@ export async function warnAboutSlowHealing(
 ): Promise<boolean> {
   const { steps, warnings } = context.state();
   const state = steps.get(id);
-  const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
+  const timeline = readTimeline(context);
   const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${systemTitles[system]} to recover`;
-  if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
+  if (state?.status !== 'in-flight' || measureAge(timeline, state.startedAtMs).ms < healingWarningDelayMs) return false;
   // The warning is logged only once. Any warning about this node since the step began must be this one, because the step withdraws its
   // other warnings before it waits.
-  const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
+  const hasWarned = warnings.some(({ atMs, subject }) => subject === node && isAtOrAfter(timeline, atMs, state.startedAtMs));
   if (!hasWarned)
     await context.record({
       type: 'warned',
