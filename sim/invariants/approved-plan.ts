@@ -19,8 +19,13 @@ function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | 
   const needsApproval = getConfigAt(history, atMs).timer === 'approved-plans';
   if (admission.isConfirmed || (admission.isTimer && needsApproval)) return [...before.map(({ plan }) => plan), ...during];
   if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
-  const first = past.slice(began).flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : []));
-  return [...first.slice(0, 1), ...during];
+  // An operator's run that is bound to no plan may revise its own until the timer takes it over.
+  const run = past.slice(began);
+  const takenOverAtMs = history.processes.find((process) => process.isStartedByTimer && process.atMs >= (run[0]?.atMs ?? 0))?.atMs ?? 0;
+  const own = run.flatMap((entry) =>
+    entry.event.type === 'plan.made' || (entry.event.type === 'plan.revised' && entry.atMs < takenOverAtMs) ? [entry.event.plan] : [],
+  );
+  return [...own, ...during];
 }
 
 /** The process that continues a run after a crash or the reboot of its node acts for whoever resumed the run last. */

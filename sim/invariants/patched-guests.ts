@@ -46,7 +46,8 @@ export function checkNoClientWorkInterrupted({ facts, journal, world }: RunHisto
   // A guest's stop is logged right after the work that it interrupts.
   const isCausedByOperator = (machine: string, index: number): boolean => {
     const next = facts.slice(index).find(({ event }) => event.type !== 'cut-off');
-    return next?.event.type === 'guest.stopped' && next.event.title === machine && stopsByOperator.has(next.index);
+    if (next?.event.type !== 'guest.stopped') return false;
+    return world.guests.find(next.event.vmid)?.inside?.name === machine && stopsByOperator.has(next.index);
   };
   return findFirstViolation(facts, 'cut-off', ({ machine, what, why }, index) =>
     /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why) &&

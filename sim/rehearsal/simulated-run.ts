@@ -151,7 +151,10 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
 /** Scenarios report every start that leads to no run as `blocked`, unless another run holds the cluster lock. */
 export function toAgentExit(outcome: RunOutcome): AgentExit {
   if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
-  if (outcome.kind === 'blocked') return { kind: 'blocked', blockers: outcome.findings.filter(isBlockingFinding).map(({ what }) => what) };
+  if (outcome.kind === 'blocked') {
+    const blockers = outcome.findings.filter(isBlockingFinding);
+    return { kind: 'blocked', blockers: blockers.map(({ what }) => what), advice: blockers.map(({ next }) => next).join('; ') };
+  }
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
   const { code = '', what = '', next = '', acceptable = [] } = outcome.state.paused ?? {};
   const drained = findDrainedNode(outcome.state);

@@ -11,7 +11,7 @@ export interface AgentExit {
   readonly code?: string;
   /** The pause message, if the run paused. */
   readonly what?: string;
-  /** The advice of the pause. */
+  /** The advice of the pause, or of the findings that blocked the start. */
   readonly advice?: string;
   /** The messages of the findings that blocked the start. */
   readonly blockers?: readonly string[];
