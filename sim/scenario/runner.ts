@@ -89,9 +89,8 @@ const dayMs = 86_400_000;
 const controlRequestByAction = { pauses: 'pause', 'pauses-after-node': 'pause-between', stops: 'stop' } as const;
 /** The path of the cluster lock, relative to `/etc/pve`. */
 const lockPath = 'priv/lock/proxroll';
-/** These two paths are relative to the state folder. */
+/** This path is relative to the state folder. */
 const resumeMarkerPath = 'unfinished';
-const controlRequestPath = 'control';
 
 export async function runScenario(scenario: Scenario, main: AgentMain, overrides: ScenarioRunOptions = {}): Promise<ScenarioResult> {
   const swarmPhases =
@@ -272,15 +271,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       return false;
     },
   });
-  /**
-   * Faults restart the simulated service whether or not a run is waiting for it. That must neither start a new run after a cancellation,
-   * nor resume a run whose cancellation has failed and must be repeated.
-   */
+  /** Faults restart the simulated service whether or not a run is waiting for it. That must not start a new run after a cancellation. */
   const findEndingOfCancelledRun = (): ScenarioEnding | undefined => {
-    if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath)) return undefined;
-    if (!hasUnfinishedRun()) return { kind: journal.length > cancellation.journalLength ? 'abandoned' : 'blocked' };
-    const last = earlierEndings.at(-1);
-    return last?.kind === 'paused' && !agent.disk.files.has(controlRequestPath) ? last : undefined;
+    if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath) || hasUnfinishedRun()) return undefined;
+    return { kind: journal.length > cancellation.journalLength ? 'abandoned' : 'blocked' };
   };
   const hasUnfinishedRun = (): boolean =>
     [...agent.disk.files].some(

@@ -147,7 +147,7 @@ function createLockLostPause(holder: string): PauseError {
   });
 }
 
-const completeCancellationAdvice = 'to complete the cancellation, run: proxroll cancel';
+export const completeCancellationAdvice = 'to complete the cancellation, run: proxroll cancel';
 
 /** A run that is being cancelled cannot be resumed, but the problem that interrupted it may still need the repair that its pause advises. */
 function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): string {

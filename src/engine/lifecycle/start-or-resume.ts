@@ -11,7 +11,7 @@ import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { waitUntilRunMayStart } from '../safety/await-admission.ts';
-import { executeRun, type RunOptions, type RunOutcome } from './execute-run.ts';
+import { completeCancellationAdvice, executeRun, type RunOptions, type RunOutcome } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
@@ -232,10 +232,21 @@ async function markLockAsDrain(
     return result.kind === 'busy' ? result : undefined;
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    await journal.record({ type: 'run.paused', code: error.code, ...error.reason });
-    await removeResumeMarker(runtime.ports.store);
-    return { kind: 'paused', state: journal.state };
+    return pauseWithoutClusterLock(error, journal, runtime.ports.store);
   }
+}
+
+/** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
+async function pauseWithoutClusterLock({ code, reason }: PauseError, journal: Journal, store: StateStore): Promise<RunOutcome> {
+  const isCancelling = (await readCancelRequest(store)) !== undefined;
+  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.next.replace(/proxroll resume$/, 'proxroll cancel');
+  await journal.record({
+    type: 'run.paused',
+    code,
+    ...(isCancelling ? { ...reason, next: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
+  });
+  if (!isCancelling) await removeResumeMarker(store);
+  return { kind: 'paused', state: journal.state };
 }
 
 /**
@@ -256,10 +267,7 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
     ready = await waitForClusterAndLock(runtime, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    await journal.record({ type: 'run.paused', code: error.code, ...withUndrainAdvice(error.reason, journal.state) });
-    if (toCancel) await clearControlRequest(store);
-    await removeResumeMarker(store);
-    return { kind: 'paused', state: journal.state };
+    return pauseWithoutClusterLock(error, journal, store);
   }
   const { first, taken } = ready;
   if (taken.kind === 'busy') return taken;
