@@ -10,11 +10,13 @@ function formatPair({ PROXROLL_HOOK: hook, PROXROLL_KIND: kind, PROXROLL_VMID: v
 
 /** When a run has ended, every "before" command that started must have been followed by its "after" command, or be reported as due. */
 export function checkAfterHooksRan({ facts, journal, config }: RunHistory): string | undefined {
-  const end = journal.find(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned')?.event;
+  const end = journal.filter(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned').at(-1);
   if (end === undefined) return undefined;
-  const reported = end.type === 'run.finished' ? end.left : end.type === 'run.abandoned' ? end.outstanding : [];
+  const reported = journal.flatMap(({ event }) =>
+    event.type === 'run.finished' ? event.left : event.type === 'run.abandoned' ? event.outstanding : [],
+  );
   const open = new Map<string, string>();
-  for (const { event } of facts) {
+  for (const { event } of facts.slice(0, end.at)) {
     if (event.type !== 'hook.started') continue;
     const { PROXROLL_HOOK: hook = '', PROXROLL_PHASE: phase } = event.environment;
     if (phase === 'after') open.delete(formatPair(event.environment));

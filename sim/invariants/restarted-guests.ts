@@ -1,5 +1,5 @@
 /** Checks that everything a successful run restarted is responding again. */
-import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { splitIntoRuns, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
@@ -15,15 +15,16 @@ function wasBootingWhenProbed(vmid: number, bootMs: number, { facts, journal }: 
 }
 
 export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
-  const end = journal.find(({ event }) => event.type === 'run.finished');
-  const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
+  const run = splitIntoRuns(journal).find((entries) => entries.some(({ event }) => event.type === 'run.finished')) ?? [];
+  const end = run.find(({ event }) => event.type === 'run.finished');
+  const hasFailure = run.some(({ event }) => event.type === 'node.done' && event.failed === true);
   if (end?.event.type !== 'run.finished' || hasFailure || end.event.unhealthy !== undefined) return undefined;
   /** These maps hold the time since which each machine has been down, and the time at which each guest last started. */
   const downSinceMs = new Map<string, number>();
   const startedAtMs = new Map<number, number>();
   const restarted = new Set<string>();
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
-  for (const { event, atMs, index } of facts.slice(0, end.at)) {
+  for (const { event, atMs, index } of facts.slice(run[0]?.at, end.at)) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node, index)) restarted.add(event.node);
     if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
     if (event.type === 'node.up') downSinceMs.delete(event.node);
@@ -38,7 +39,7 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
   const booting = world.guests.all.find(({ vmid, title, spec }) => {
     const sinceMs = end.atMs - (startedAtMs.get(vmid) ?? -Infinity);
     const bootMs = spec.config?.['agent'] === undefined ? 0 : (spec.inside?.answersAfterMs ?? 0);
-    return restarted.has(title) && sinceMs < bootMs && !wasBootingWhenProbed(vmid, bootMs, { facts, journal });
+    return restarted.has(title) && sinceMs < bootMs && !wasBootingWhenProbed(vmid, bootMs, { facts, journal: run });
   });
   return booting === undefined ? undefined : `${booting.title} is not responding yet, but the run reported success`;
 }
