@@ -5,6 +5,7 @@ import type { World } from '../world/world.ts';
 import { byteSizeSchema, timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { Fault } from './fault.ts';
 import { defineSimpleFaults, faultVmidSchema, defineFaultSyntax } from './syntax.ts';
+import { snapshotLocks, type SnapshotLock } from '../guests/guest.ts';
 
 export const guestFaults = {
   refusesMigration: (vmid: number, why = 'guest agent refuses'): Fault => ({
@@ -75,6 +76,11 @@ export const guestFaults = {
     title: `guest ${vmid} is locked (${lock})`,
     inject: ({ world }) => (world.guest(vmid).lock = lock),
   }),
+  /** The operation fails halfway, and leaves its lock and an unfinished snapshot. */
+  failsSnapshotOperation: (vmid: number, operation: SnapshotLock, times: number): Fault => ({
+    title: `the next ${operation} of guest ${vmid} will fail${times === 1 ? '' : ` ${times} times`}`,
+    inject: ({ world }) => void world.guest(vmid).failingSnapshotOperations.set(operation, times),
+  }),
   /** A replication job is running, which blocks any migration. */
   replicates: (vmid: number, ms: number): Fault => ({
     title: `guest ${vmid} is being replicated`,
@@ -129,6 +135,9 @@ export const guestFaultSyntax = [
   ),
   defineFaultSyntax({ guest: faultVmidSchema, 'is-locked': z.string() }, (fields) =>
     guestFaults.isLocked(fields.guest, fields['is-locked']),
+  ),
+  defineFaultSyntax({ guest: faultVmidSchema, 'fails-next': z.enum(snapshotLocks), times: z.number().int().min(1).optional() }, (fields) =>
+    guestFaults.failsSnapshotOperation(fields.guest, fields['fails-next'], fields.times ?? 1),
   ),
   defineFaultSyntax({ guest: faultVmidSchema, 'replicates-for': timeSpanSchema }, (fields) =>
     guestFaults.replicates(fields.guest, fields['replicates-for']),

@@ -32,6 +32,9 @@ export interface SimReplica {
   readonly failedAttempts?: number;
 }
 
+export const snapshotLocks = ['snapshot', 'snapshot-delete', 'rollback'] as const;
+export type SnapshotLock = (typeof snapshotLocks)[number];
+
 export class SimGuest {
   readonly kind: 'qemu' | 'lxc';
   readonly name: string;
@@ -74,7 +77,11 @@ export class SimGuest {
   replicas: ReadonlyMap<string, SimReplica>;
   snapshots: readonly string[];
   /** Snapshots whose creation or deletion was interrupted. They cannot be rolled back to. */
-  readonly incomplete = new Set<string>();
+  readonly incomplete = new Map<string, 'prepare' | 'delete'>();
+  /** How many of the next snapshot operations fail halfway, by the lock that they take and then leave. */
+  readonly failingSnapshotOperations = new Map<SnapshotLock, number>();
+  /** The snapshot whose operation has set the current lock. */
+  lockedForSnapshot: string | undefined;
   /** The snapshot of the last rollback, until the guest runs again. */
   rolledBackTo: string | undefined;
   /** The creation time of each snapshot. Snapshots from before the simulation have no entry. */
@@ -179,6 +186,7 @@ export class SimGuest {
 
   set lock(lock: string | undefined) {
     this.#lock = lock;
+    this.lockedForSnapshot = undefined;
     this.#text = undefined;
   }
 
@@ -254,7 +262,10 @@ export class SimGuest {
     this.#text ??= (this.kind === 'qemu' ? secretLines : '').concat(
       ...Object.entries(this.configLines).map(([key, value]) => `${key}: ${value}\n`),
       this.#damaged ? 'cores\u0000 2\n' : '',
-      ...this.snapshots.map((name) => `\n[${name}]\ncores: ${this.cores}\nsnaptime: 1767225600\n`),
+      ...this.snapshots.map(
+        (name) =>
+          `\n[${name}]\ncores: ${this.cores}\n${this.incomplete.has(name) ? `snapstate: ${this.incomplete.get(name) ?? ''}\n` : ''}snaptime: 1767225600\n`,
+      ),
     );
     return this.#text;
   }

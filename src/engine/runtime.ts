@@ -129,7 +129,11 @@ export interface MachinePatchStage {
   /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
-  undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): MachineUndoPlan | undefined;
+  undo?(
+    step: MachineStep,
+    failure: Pick<PauseError, 'code' | 'reason'>,
+    context: RunContext,
+  ): Promise<MachineUndoPlan | undefined> | MachineUndoPlan | undefined;
   /** Returns the health probes that the final check of the run applies to a successfully patched machine. */
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */

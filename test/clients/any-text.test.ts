@@ -111,6 +111,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   decodeCsrQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
   autostartContainersQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],
+  guestSnapshotStateQuery: () => ['pve1', guest],
   storedBackupsQuery: () => ['pve1', 'local'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };

@@ -178,6 +178,7 @@ const wordless = new Set([
     'inspectSigningRequest',
     'processCommandLineQuery',
     'guestSnapshotsQuery',
+    'guestSnapshotStateQuery',
   ],
   ...[
     'exporterServiceCommand',

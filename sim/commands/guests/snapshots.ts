@@ -2,7 +2,7 @@
  * Simulates `snapshot`, `delsnapshot`, `rollback` and `listsnapshot` of `qm` and `pct` (recordings `qm-snapshot`,
  * `qm-delsnapshot`, `qm-rollback-not-last` and `qm-listsnapshot`).
  */
-import type { SimGuest } from '../../guests/guest.ts';
+import type { SimGuest, SnapshotLock } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { captureSystemState } from '../../hosts/system-state.ts';
 import { isApplicationHalfUpdated } from '../services/update-job.ts';
@@ -26,8 +26,8 @@ export async function simulateSnapshotCreate(
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
   process.world.log.recordCommand({ action: 'snapshot', ...guest.commandTarget });
   guest.snapshots = [...guest.snapshots, name];
-  guest.incomplete.add(name);
-  return runWithGuestLock(process, guest, 'snapshot', () => {
+  guest.incomplete.set(name, 'prepare');
+  return runWithGuestLock(process, guest, name, 'snapshot', () => {
     guest.incomplete.delete(name);
     guest.snapshotTakenAtMs.set(name, process.world.timers.now());
     const restore = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : captureSystemState(guest.inside));
@@ -46,12 +46,14 @@ export async function simulateSnapshotDelete(
   const refusalCode = failIfGuestActionRefused(process, guest, 2);
   if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
-  if (guest.incomplete.has(name) && options['force'] === undefined) {
+  const isIncomplete = guest.incomplete.has(name);
+  guest.incomplete.set(name, 'delete');
+  if (isIncomplete && options['force'] === undefined) {
     guest.lock = 'snapshot-delete';
+    guest.lockedForSnapshot = name;
     return process.fail(255, `no snapshot ${name} on its disks`);
   }
-  guest.incomplete.add(name);
-  return runWithGuestLock(process, guest, 'snapshot-delete', () => {
+  return runWithGuestLock(process, guest, name, 'snapshot-delete', () => {
     guest.incomplete.delete(name);
     guest.snapshots = guest.snapshots.filter((other) => other !== name);
   });
@@ -82,7 +84,7 @@ export async function simulateSnapshotRollback(
     lostMs,
   });
   process.world.guests.halt(guest, 'rollback');
-  return runWithGuestLock(process, guest, 'rollback', () => {
+  return runWithGuestLock(process, guest, name, 'rollback', () => {
     guest.saved.get(name)?.();
     guest.rolledBackTo = name;
   });
@@ -97,12 +99,25 @@ function isGuestHealthy({ inside, hangs, spec, failsToStart }: SimGuest): boolea
   return isDpkgHealthy && enabledServices.every((name) => services.includes(name)) && containers.length >= restarted.length;
 }
 
-/** Locks the guest during the change. If its node loses power, the change stays incomplete and the lock remains. */
-function runWithGuestLock(process: SimProcess, guest: SimGuest, lock: string, change: () => void): Promise<number> {
+/** The first text is from a real host. The others stand for any error of the storage. */
+const failureTexts: Readonly<Record<SnapshotLock, (vmid: number) => string>> = {
+  snapshot: (vmid) => `VM ${vmid} qmp command 'query-savevm' failed - The command query-savevm has not been found`,
+  'snapshot-delete': () => 'the storage could not delete the snapshot',
+  rollback: () => 'the storage could not roll back a disk',
+};
+
+/** Locks the guest during the change. If it fails or the node loses power, the change stays incomplete and the lock remains. */
+function runWithGuestLock(process: SimProcess, guest: SimGuest, name: string, lock: SnapshotLock, change: () => void): Promise<number> {
   const { timers, latencies } = process.world;
   const { node } = process;
   const { bootId } = node;
   guest.lock = lock;
+  guest.lockedForSnapshot = name;
+  const failures = guest.failingSnapshotOperations.get(lock) ?? 0;
+  if (failures > 0) {
+    guest.failingSnapshotOperations.set(lock, failures - 1);
+    return process.wait(latencies.snapshotMs).then(() => process.fail(255, failureTexts[lock](guest.vmid)));
+  }
   return runAsGuestTask(
     process,
     undefined,

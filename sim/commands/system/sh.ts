@@ -41,13 +41,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   const updateJobScript = simulatedUpdateJobScripts.get(script ?? '');
   if (flag === '-c' && updateJobScript !== undefined) return updateJobScript(process);
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
-  if (flag === '-c' && script === snapshotRepairScripts['remove-and-start'])
-    return unlockGuestAndRun(process, (tool, vmid, name) => [
-      [tool, 'delsnapshot', vmid, name, '--force'],
-      [tool, 'start', vmid],
-    ]);
-  if (flag === '-c' && script === snapshotRepairScripts['roll-back'])
-    return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
+  if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === replacedMappedFilesScript) return printReplacedLibraries(process);
@@ -112,14 +106,13 @@ async function restartContainer(process: SimProcess): Promise<number> {
   return exitCode === 0 ? simulatePct(inside('pct', 'start', vmid)) : exitCode;
 }
 
-type CommandWords = readonly [string, ...string[]];
-
-async function unlockGuestAndRun(
-  process: SimProcess,
-  then: (tool: string, vmid: string, name: string) => readonly CommandWords[],
-): Promise<number> {
-  const [, , , , tool = '', vmid = '', name = ''] = process.argv;
-  for (const argv of [[tool, 'unlock', vmid] as const, ...then(tool, vmid, name)]) {
+/** Runs a script that joins `qm` or `pct` commands with `&&`. */
+async function runGuestCommandChain(process: SimProcess): Promise<number> {
+  const [, , script = '', , tool = ''] = process.argv;
+  for (const command of script.split(' && ')) {
+    const argv = command
+      .split(' ')
+      .map((word) => word.replace(/^"\$(\d)"$/, (_all, position: string) => process.argv[3 + Number(position)] ?? ''));
     const exitCode = await (tool === 'qm' ? simulateQm : simulatePct)(Object.assign(Object.create(process) as SimProcess, { argv }));
     if (exitCode !== 0) return exitCode;
   }

@@ -57,7 +57,10 @@ export async function finishCancelledTurn(machinePlan: MachinePlan, context: Run
   try {
     if (hasMachineUndoStarted(node, context)) return await executeUndoSteps(node, ignoringControlRequests(context));
     for (const step of steps) if (isChangeUnderWay(step, context)) await followStep(step, context);
-    if (!isMachineFinishedOrSkipped(node, context)) await verifyAndCleanUp(machinePlan, steps, ignoringControlRequests(context));
+    if (isMachineFinishedOrSkipped(node, context)) return;
+    // A change that was followed may have failed, and the cancellation has then interrupted its undo steps.
+    if (hasMachineUndoStarted(node, context)) return await executeUndoSteps(node, ignoringControlRequests(context));
+    await verifyAndCleanUp(machinePlan, steps, ignoringControlRequests(context));
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     const { what, seen } = error.reason;

@@ -20,6 +20,7 @@ import { readRestartReasons } from './restart-due.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
+import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { buildMachineFinalHealthProbe } from './verification/recovery-target.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { sortMachinesInPatchOrder, planMachinePatching, type StageSpecificPatchStepsByPhase } from './plan-machine.ts';
@@ -109,7 +110,8 @@ export function createOsPatchingStage(
       return cluster.guests.known ? [...machines.map(({ title }) => title), ...left.map(({ subject }) => subject)] : undefined;
     },
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
-    undo: (step, failure, context) => planGuestRollback(step, failure, context, steps),
+    undo: async (step, failure, context) =>
+      (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps),
     recoveryTarget: buildMachineFinalHealthProbe,
     afterFailure: describeKeptGuestSnapshot,
     readRestartReasons,

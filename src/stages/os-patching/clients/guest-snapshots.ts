@@ -22,6 +22,33 @@ export function guestSnapshotsQuery({ kind, vmid }: GuestRef): Query<readonly st
   });
 }
 
+export interface GuestSnapshotState {
+  readonly lock?: string;
+  /** The snapshots whose creation (`prepare`) or deletion (`delete`) has begun but not ended. */
+  readonly unfinished: readonly { readonly name: string; readonly state: string }[];
+}
+
+/** Reads the lock and the unfinished snapshots from the guest's configuration file, because `listsnapshot` shows neither. */
+export function guestSnapshotStateQuery(node: string, { kind, vmid }: GuestRef): Query<GuestSnapshotState> {
+  const path = `/etc/pve/nodes/${node}/${kind === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
+  return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), (text, source) => {
+    const [current = '', ...sections] = text.split(/^\[/m);
+    // The error quotes nothing, because the file may hold a password.
+    if (!/^[a-z]\w*: /m.test(current)) throw createUnparsableOutputError(source, "a guest's configuration", '');
+    const lock = /^lock: *(\S+)/m.exec(current)?.[1];
+    const unfinished = sections.flatMap((section) => {
+      const state = /^snapstate: *(\S+)/m.exec(section)?.[1];
+      return state === undefined ? [] : [{ name: section.slice(0, section.indexOf(']')), state }];
+    });
+    return { ...(lock === undefined ? {} : { lock }), unfinished };
+  });
+}
+
+/** Returns whether the log of a failed snapshot says that one of the guest's storages cannot take snapshots. */
+export function lacksSnapshotSupport(log: string): boolean {
+  return log.includes('snapshot feature is not available');
+}
+
 export function getRunSnapshotName(run: string): string {
   return `proxroll-${assertValidRunId(run)}`;
 }
@@ -53,15 +80,20 @@ export function deleteSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv
 
 /** The arguments of each script are the tool (`qm` or `pct`), the VMID and the snapshot name. */
 export const snapshotRepairScripts = {
+  unlock: '"$1" unlock "$2"',
+  remove: '"$1" delsnapshot "$2" "$3" --force',
+  'unlock-and-remove': '"$1" unlock "$2" && "$1" delsnapshot "$2" "$3" --force',
   'remove-and-start': '"$1" unlock "$2" && "$1" delsnapshot "$2" "$3" --force && "$1" start "$2"',
   'roll-back': '"$1" unlock "$2" && "$1" rollback "$2" "$3"',
 } as const;
 
+export type SnapshotRepair = keyof typeof snapshotRepairScripts;
+
 /**
- * Builds the command that cleans up after a snapshot operation was interrupted by a power loss. The guest must be unlocked first, and an
+ * Builds the command that cleans up after a snapshot operation has failed or was interrupted. The guest must be unlocked first, and an
  * unfinished snapshot can only be deleted with `--force`. Everything runs as one shell command, so that the repair finishes even if
  * proxroll is interrupted. Source: `snapshot_create`, `snapshot_delete` and `snapshot_rollback` in PVE::AbstractConfig.
  */
-export function repairSnapshotArgv({ kind, vmid }: GuestRef, name: string, what: keyof typeof snapshotRepairScripts): Argv {
+export function repairSnapshotArgv({ kind, vmid }: GuestRef, name: string, what: SnapshotRepair): Argv {
   return ['sh', '-c', snapshotRepairScripts[what], 'after-cut', getGuestCliTool(kind), `${vmid}`, assertNotCliOption(name)];
 }

@@ -72,10 +72,18 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
  */
 export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly string[] {
   const name = getRollbackSnapshotName(step, context);
-  if (name === undefined || getStepKindWithoutStage(step.kind) === 'drop-snapshot') return [];
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+  if (getStepKindWithoutStage(step.kind) === 'drop-snapshot') {
+    const own = getRunSnapshotName(context.state().run);
+    const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
+    return [
+      `snapshot ${own} may remain; once no task is running for the guest, run on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, own)}`,
+      `if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
+    ];
+  }
+  if (name === undefined) return [];
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);

@@ -17,7 +17,6 @@ import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts'
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
 import {
-  repairInterruptedSnapshot,
   defineGuestJobStep,
   assertGuestJobNotFailed,
   isGuestStopped,
@@ -29,6 +28,7 @@ import {
 import { buildStoppedGuestJournalEntry } from '../steps/restart.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
+import { recoverUnfinishedRollback } from './snapshot-repair.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
@@ -137,17 +137,14 @@ export const rollBackGuestHandler = defineGuestJobStep(
       await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getRollbackSnapshotName(step, context) ?? ''));
     },
     satisfied: async (step, tool, context) => {
-      assertGuestJobNotFailed(tool, 'rejoin.deadline', {
-        what: `${step.node} could not be rolled back to its snapshot`,
-        next: "check the guest's task log in Proxmox VE",
-      });
       const name = getRollbackSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
       // A second rollback would discard what the guest has written since it started. If the first rollback never happened, the verification
       // step will find the guest still broken.
-      if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'the guest has already been started again' };
+      if (tool.job.kind !== 'failed' && (await hasStartedSince(step, tool, context)))
+        return { yes: true, detail: 'the guest has already been started again' };
       return (
-        (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? {
+        (await recoverUnfinishedRollback(step, tool, name, context)) ?? {
           yes: false,
           seen: 'the rollback has not started',
           again: true,

@@ -8,22 +8,22 @@ import {
   takeSnapshotArgv,
   getRunSnapshotName,
   guestSnapshotsQuery,
+  lacksSnapshotSupport,
 } from '../clients/guest-snapshots.ts';
 import { readHaState } from '../../../clients/proxmox/ha-manager.ts';
-import { runQuery } from '../../../clients/core/query.ts';
+import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
+import { getStepKindWithoutStage, getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
+import { createMachineStep, createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
-import {
-  repairInterruptedSnapshot,
-  defineGuestJobStep,
-  assertGuestJobNotFailed,
-  type GuestJobTargetAndState,
-} from '../steps/guest-jobs.ts';
+import { defineGuestJobStep, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { MachineUndoPlan } from '../../../engine/runtime.ts';
+import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from './snapshot-repair.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
@@ -53,14 +53,15 @@ export const takeSnapshotHandler = defineGuestJobStep(
     },
     satisfied: async (step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
-      const exists = (await listProxrollSnapshots(tool)).includes(name);
-      assertGuestJobNotFailed(tool, 'protect.failed', {
-        what: `the snapshot of ${step.node} failed, so the guest was not patched`,
-        next: 'move its disks to a storage that supports snapshots, or remove snapshot: true from the configuration',
-      });
-      const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
-      if (repair !== undefined) return repair;
-      return exists ? { yes: true, detail: name } : { yes: false, seen: 'the snapshot does not exist yet', again: true };
+      if (tool.job.kind === 'failed') throw createSnapshotFailure(step, tool.job.cause, lacksSnapshotSupport(tool.job.log));
+      if (!(await listProxrollSnapshots(tool)).includes(name)) return { yes: false, seen: 'the snapshot does not exist yet', again: true };
+      if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
+      // The job's result is lost, and an unfinished snapshot is listed like any other.
+      const leftovers = await readSnapshotLeftovers(tool, name, 'create');
+      if (leftovers.kind === 'none') return { yes: true, detail: name };
+      const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
+      if (repair === undefined) throw createSnapshotFailure(step, `snapshot ${name} is incomplete`, false);
+      return repair;
     },
     onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',
@@ -69,6 +70,42 @@ export const takeSnapshotHandler = defineGuestJobStep(
     ),
   },
 );
+
+function createSnapshotFailure({ node }: MachineStep, seen: string, isUnsupported: boolean): PauseError {
+  return new PauseError('protect.failed', {
+    what: `the snapshot of ${node} failed, so the guest was not patched`,
+    seen,
+    next: isUnsupported
+      ? 'move its disks to a storage that supports snapshots, or remove snapshot: true from the configuration'
+      : "check the guest's task log in Proxmox VE",
+  });
+}
+
+/**
+ * Plans the removal of what a failed snapshot step has left on the guest.
+ *
+ * @returns `undefined` if another step has failed, or if the guest has no snapshot of this run.
+ */
+export async function planFailedSnapshotCleanUp(
+  step: MachineStep,
+  { reason }: Pick<PauseError, 'reason'>,
+  context: RunContext,
+): Promise<MachineUndoPlan | undefined> {
+  const { id, kind, node, guest } = step;
+  if (guest === undefined || getStepKindWithoutStage(kind) !== 'snapshot' || context.state().steps.get(id)?.status !== 'in-flight')
+    return undefined;
+  const { hostShell } = getShellOnNodeHostingGuest(step, context);
+  const names = await tryQuery(hostShell, guestSnapshotsQuery(guest));
+  if (names.known && !names.value.includes(getRunSnapshotName(context.state().run))) return undefined;
+  const drop = createMachineStep(
+    getStepStageName(step),
+    node,
+    'drop-snapshot',
+    deleteSnapshotHandler,
+    'removing what the failed snapshot has left',
+  );
+  return { steps: [{ ...drop, guest }], undone: `the guest was not changed; next: ${reason.next}` };
+}
 
 export const deleteSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, deadlineKeys: ['rejoin'], awaited: 'the snapshot to be deleted' },
@@ -86,15 +123,18 @@ export const deleteSnapshotHandler = defineGuestJobStep(
         await warnOfEarlierSnapshots(step, tool, names, context);
         return { yes: true };
       }
-      const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
+      const leftovers = await readSnapshotLeftovers(tool, name, getRollbackSnapshotName(step, context) === undefined ? 'create' : 'delete');
+      const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
       if (repair !== undefined) return repair;
-      if (job.kind !== 'failed') return { yes: false, seen: `snapshot ${name} still exists`, again: true };
+      const isOver = job.kind === 'failed' || (job.kind === 'succeeded' && leftovers.kind === 'manual');
+      if (!isOver) return { yes: false, seen: `snapshot ${name} still exists`, again: true };
+      const locked = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? ' and keeps the guest locked' : '';
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: `snapshot ${name} could not be deleted: ${job.cause}`,
-        next: `delete it on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+        what: `snapshot ${name} could not be deleted${locked}: ${job.kind === 'failed' ? job.cause : `see the guest's task log in Proxmox VE`}`,
+        next: `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
       });
       return { yes: true, detail: 'the snapshot still exists' };
     },

@@ -4,21 +4,18 @@
  */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode, type PauseReason } from '../../../model/run/pause.ts';
 import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { GuestExecRoute } from '../../../ports/shell.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { readDependenciesDisruptedByRollback } from './dependencies.ts';
 import { refreshMachineConnectionTarget, getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
-import { repairSnapshotArgv, type snapshotRepairScripts } from '../clients/guest-snapshots.ts';
 
 type GuestRef = Omit<GuestExecRoute, 'node'>;
 
@@ -70,45 +67,6 @@ async function readGuestJob(step: MachineStep, context: RunContext): Promise<Gue
 
 export function assertGuestJobNotFailed({ job }: GuestJobTargetAndState, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
   if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
-}
-
-/**
- * Maps each kind of snapshot repair to the Proxmox guest locks that it may remove. An interrupted rollback is repeated only if the guest
- * still has the `rollback` lock, because that lock proves that the guest has not run since the first attempt.
- */
-const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, readonly (string | undefined)[]>> = {
-  'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],
-  'roll-back': ['rollback'],
-};
-
-/**
- * Repairs a guest that was left locked, and therefore cannot start, because its node lost power during a snapshot operation.
- *
- * @param name The name of the snapshot.
- * @returns `undefined` if there is nothing to repair.
- * @throws CommandFailedError, UnparsableOutputError, ShellError
- */
-export async function repairInterruptedSnapshot(
-  { node }: MachineStep,
-  { hostShell, unit, guest, job }: GuestJobTargetAndState,
-  name: string,
-  repair: keyof typeof snapshotRepairScripts,
-  context: RunContext,
-): Promise<StepProbeResult | undefined> {
-  // A power loss would have removed the job's systemd unit. If the unit still exists, the node has not lost power and there is nothing to
-  // repair.
-  if (job.kind !== 'absent') return undefined;
-  const current = await runQuery(hostShell, guestStatusQuery(guest));
-  if (current.kind === 'not-here' || current.status.kind !== 'stopped' || !repairableLocks[repair].includes(current.lock)) return undefined;
-  const { name: host } = hostShell.host;
-  // A node without quorum cannot change a guest's configuration.
-  if (!(await runQuery(hostShell, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
-  const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find(({ id }) => id === `${guest.vmid}`);
-  if (task !== undefined) return { yes: false, seen: `another task is running for ${node} (${task.type} on ${task.node})` };
-  const why = `${host} lost power during a snapshot operation and left the guest locked (${current.lock ?? ''})`;
-  await context.record({ type: 'warned', subject: node, what: `${why}; removing the stale lock`, next: '' });
-  await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
-  return { yes: false, seen: `${host} is repairing the snapshot` };
 }
 
 export const guestShutdownTimeoutS = 180;

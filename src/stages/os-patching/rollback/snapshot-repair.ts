@@ -1,0 +1,102 @@
+/** Reads what a snapshot operation that did not succeed has left on a guest, and cleans up what belongs to this run. */
+import { runQuery } from '../../../clients/core/query.ts';
+import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
+import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { getGuestCliTool } from '../../../model/guests/guest.ts';
+import type { MachineStep, StepId } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { startSystemdJob } from '../../debian/systemd-job.ts';
+import { guestSnapshotStateQuery, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { isGuestStopped, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
+import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
+
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    stepsWithSnapshotRepair?: Set<StepId>;
+  }
+}
+
+export async function readSnapshotLeftovers(
+  { hostShell, guest, job }: GuestJobTargetAndState,
+  name: string,
+  operation: SnapshotOperation,
+): Promise<SnapshotLeftovers> {
+  const [state, isStopped] = await Promise.all([
+    runQuery(hostShell, guestSnapshotStateQuery(hostShell.host.name, guest)),
+    isGuestStopped(hostShell, guest),
+  ]);
+  const wasRefused = job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log);
+  return decideSnapshotLeftovers({ ...state, name, operation, isStopped, wasRefused });
+}
+
+/**
+ * Starts the repair, or waits until it can start. A repair that has failed is not tried again, but one whose result is unknown is.
+ *
+ * @returns `undefined` if there is nothing that proxroll can repair.
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function repairSnapshotLeftovers(
+  { id, node }: MachineStep,
+  { hostShell, unit, guest, job }: GuestJobTargetAndState,
+  name: string,
+  leftovers: SnapshotLeftovers,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  const tried = (context.perRun.stepsWithSnapshotRepair ??= new Set());
+  if (leftovers.kind !== 'repairable' || (job.kind === 'failed' && tried.has(id))) return undefined;
+  const { name: host } = hostShell.host;
+  // A node without quorum cannot change a guest's configuration.
+  if (context.getClusterState().membership.kind !== 'lone' && !(await runQuery(hostShell, quorumQuery)).quorate)
+    return { yes: false, seen: `${host} has no quorum yet` };
+  const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find((other) => other.id === `${guest.vmid}`);
+  if (task !== undefined) return { yes: false, seen: `another task is running for ${node} (${task.type} on ${task.node})` };
+  const { ownLock, repair } = leftovers;
+  const cause = `a snapshot operation on ${host} did not finish`;
+  const what =
+    ownLock === undefined ? `left ${name} incomplete; deleting it` : `left the guest locked (${ownLock}); removing the stale lock`;
+  await context.record({ type: 'warned', subject: node, what: `${cause} and ${what}`, next: '' });
+  await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
+  tried.add(id);
+  return { yes: false, seen: `${host} is repairing the snapshot` };
+}
+
+/** Returns the commands with which an administrator removes the run's snapshot, and its lock if it has left one. */
+export function formatSnapshotRemovalCommands(
+  { kind, vmid }: GuestJobTargetAndState['guest'],
+  name: string,
+  leftovers: SnapshotLeftovers,
+): string {
+  const tool = getGuestCliTool(kind);
+  const unlock = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? `${tool} unlock ${vmid}; ` : '';
+  return `${unlock}${tool} delsnapshot ${vmid} ${name}${leftovers.kind === 'none' ? '' : ' --force'}`;
+}
+
+/**
+ * Repeats a rollback that has failed or was interrupted after it had locked the guest.
+ *
+ * @returns `undefined` if the rollback has neither failed nor locked the guest.
+ * @throws PauseError if the rollback has failed for good.
+ */
+export async function recoverUnfinishedRollback(
+  step: MachineStep,
+  tool: GuestJobTargetAndState,
+  name: string,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  const { hostShell, guest, job } = tool;
+  const leftovers = await readSnapshotLeftovers(tool, name, 'rollback');
+  const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
+  if (repair !== undefined || job.kind !== 'failed') return repair;
+  const what = `${step.node} could not be rolled back to its snapshot`;
+  if (leftovers.kind === 'none')
+    throw new PauseError('rejoin.deadline', { what, seen: job.cause, next: "check the guest's task log in Proxmox VE" });
+  const cli = getGuestCliTool(guest.kind);
+  throw new PauseError('rejoin.deadline', {
+    what: `${what}, and stays locked because only some of its disks may have been rolled back`,
+    seen: job.cause,
+    next: `fix the cause, then on ${hostShell.host.name}: ${cli} unlock ${guest.vmid}; ${cli} rollback ${guest.vmid} ${name}; ${cli} start ${guest.vmid}`,
+  });
+}

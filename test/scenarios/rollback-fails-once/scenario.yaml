@@ -1,0 +1,13 @@
+intent: A rollback that fails halfway must be repeated before the guest is started
+world: three-nodes
+due: []
+guests:
+  120:
+    name: shop
+    on: pve2
+    config: { agent: '1' }
+    inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }], services: [nginx.service], loses-services: [nginx.service] }
+config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }
+do:
+  - { when: start, guest: 120, fails-next: rollback }
+expect: { run: finished, guests: { 120: { running: true, lock: none } } }

@@ -1,0 +1,14 @@
+intent: A lock and a half-made snapshot that cannot be removed must be named with their commands
+world: three-nodes
+due: []
+guests:
+  120:
+    name: shop
+    on: pve2
+    config: { agent: '1' }
+    inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }] }
+config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }
+do:
+  - { when: start, guest: 120, fails-next: snapshot }
+  - { when: start, guest: 120, fails-next: snapshot-delete, times: 9 }
+expect: { run: finished, guests: { 120: { running: true, interruptions: 0, lock: snapshot-delete } } }
