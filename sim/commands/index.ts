@@ -151,6 +151,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   systemctl: simulateSystemctl,
   'systemd-run': simulateSystemdRun,
   tail: simulateTail,
+  sync: simulateTrueCommand,
   tee: simulateTee,
   timedatectl: simulateTimedatectl,
   timeout: simulateMetricsProbe,

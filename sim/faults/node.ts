@@ -128,6 +128,12 @@ export const nodeFaults = {
     title: `the LRM of ${node} will say nothing`,
     inject: ({ world }) => setNextBootFaults(world, node, { silentLrm: true }),
   }),
+  seemsActiveWhenLrmStarts: (node: string): Fault => ({
+    title: `the HA manager will see ${node} as active whenever its LRM starts`,
+    inject: ({ world }) => {
+      world.ha.node(node).isFirstReportSeen = true;
+    },
+  }),
   returnsWithDegradedPool: (node: string): Fault => ({
     title: `${node} will return with a degraded pool`,
     inject: ({ world }) => setNextBootFaults(world, node, { degradedPool: true }),
@@ -225,6 +231,7 @@ export const nodeFaultSyntax = [
     'boots-the-kernel-before-and-keeps-it': nodeFaults.bootsOldByHand,
     'returns-without-cluster': nodeFaults.returnsWithoutCluster,
     'returns-without-its-osds': nodeFaults.returnsWithoutOsds,
+    'seems-active-when-its-lrm-starts': nodeFaults.seemsActiveWhenLrmStarts,
     'returns-with-a-silent-lrm': nodeFaults.returnsWithSilentLrm,
     'returns-with-a-degraded-pool': nodeFaults.returnsWithDegradedPool,
     'returns-with-a-wrong-clock': nodeFaults.returnsWithWrongClock,

@@ -217,6 +217,7 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
   if (pending.name === 'dbus' && !node.rebootRequired.includes('dbus')) node.rebootRequired.push('dbus');
   if (pending.name === 'corosync') world.restartCorosync(node);
+  if (pending.name === 'pve-ha-manager' && !node.isPlain) world.ha.restartLrm(node);
   const exporter = findExporterByUnit(pending.name);
   if (exporter !== undefined) setUpExporterPackage(node, exporter, world);
   if (pending.name === 'containerd.io' && node.containers !== undefined) node.containers = [];

@@ -44,6 +44,8 @@ export class SimHaManager {
         lastResult: undefined,
         noQuorumSinceMs: undefined,
         isLrmStarting: false,
+        lrmStoppedAtMs: undefined,
+        isFirstReportSeen: false,
       });
     }
     this.services = new SimHaServices(world, this.nodes);
@@ -92,7 +94,7 @@ export class SimHaManager {
   async beforeShutdown(node: SimNode): Promise<void> {
     const haNode = this.node(node.name);
     haNode.shutDownCleanly = true;
-    if (!this.used) return;
+    if (!this.used || haNode.lrmStoppedAtMs !== undefined) return;
     if (haNode.requested) {
       if (this.services.runningOn(node.name).length > 0)
         await new Promise<void>((resolve) => this.#shutdownWaiters.push({ node: node.name, resolve }));
@@ -115,11 +117,55 @@ export class SimHaManager {
     haNode.shutDownCleanly = false;
     haNode.known = true;
     haNode.noQuorumSinceMs = undefined;
+    // A real master hits the short moment far less often.
     const chance = this.#world.random.stream('lrm-begins');
-    haNode.isLrmStarting = haNode.requested && !chance.quiet && chance.chance(0.5) && mayRestartLrm;
+    const isSeenByChance = haNode.requested && !chance.quiet && chance.chance(0.5);
+    if (mayRestartLrm) this.#launchLrm(node, isSeenByChance || haNode.isFirstReportSeen);
+    else if (haNode.lrmStoppedAtMs === undefined) this.#reportLrmMode(haNode, false);
+    this.scheduleRound();
+  }
+
+  /** Simulates `systemctl start pve-ha-lrm`. */
+  startLrm(node: SimNode): void {
+    const haNode = this.node(node.name);
+    if (haNode.lrmStoppedAtMs !== undefined) this.#launchLrm(node, haNode.isFirstReportSeen);
+    this.scheduleRound();
+  }
+
+  /** Simulates the restart of the LRM by a package upgrade. The short freeze of the services on a node in service is left out. */
+  restartLrm(node: SimNode): void {
+    const haNode = this.node(node.name);
+    if (haNode.lrmStoppedAtMs !== undefined || haNode.lrmMode !== 'maintenance') return;
+    if (!haNode.isFirstReportSeen && !this.#isLrmStartSkipped(node)) return;
+    this.#launchLrm(node, haNode.isFirstReportSeen);
+    this.scheduleRound();
+  }
+
+  #launchLrm(node: SimNode, isFirstReportSeen: boolean): void {
+    const haNode = this.node(node.name);
+    if (this.#isLrmStartSkipped(node)) {
+      haNode.lrmStoppedAtMs ??= this.#world.timers.now();
+      return;
+    }
+    haNode.lrmStoppedAtMs = undefined;
+    this.#reportLrmMode(haNode, isFirstReportSeen);
+  }
+
+  /** A starting LRM reports `active` before it reads the request for maintenance (`work` in PVE::HA::LRM). */
+  #reportLrmMode(haNode: SimHaNode, isFirstReportSeen: boolean): void {
+    haNode.isLrmStarting = haNode.requested && isFirstReportSeen;
     haNode.lrmMode = haNode.requested && !haNode.isLrmStarting ? 'maintenance' : 'active';
     haNode.lrmModeAtMs = this.#world.timers.now() - this.#world.latencies.haNodeStatusMs;
-    this.scheduleRound();
+  }
+
+  /** Evaluates a drop-in whose `ExecCondition` searches the manager's status. The lab tests the real file with systemd. */
+  #isLrmStartSkipped({ name, files }: SimNode): boolean {
+    const requests = JSON.stringify({ [name]: this.node(name).requested ? { maintenance: 1 } : {} });
+    return [...files].some(([path, text]) => {
+      if (!/^\/etc\/systemd\/system\/pve-ha-lrm\.service\.d\/[^/]+\.conf$/.test(path)) return false;
+      const pattern = /^ExecCondition=.*! grep -qs "(.+)" \/etc\/pve\/ha\/manager_status'$/m.exec(text)?.[1];
+      return pattern !== undefined && new RegExp(pattern).test(requests);
+    });
   }
 
   /**
@@ -197,7 +243,7 @@ export class SimHaManager {
     }
     haNode.noQuorumSinceMs = undefined;
     const mode = haNode.requested ? 'maintenance' : 'active';
-    if (node.power === 'stopping' || haNode.lrmMode === mode) return;
+    if (node.power === 'stopping' || haNode.lrmMode === mode || haNode.lrmStoppedAtMs !== undefined) return;
     if (haNode.isLrmStarting) {
       haNode.isLrmStarting = false;
       return;
@@ -257,6 +303,7 @@ export class SimHaManager {
           (node.alive && this.armed(node.name)) ||
           (!haNode.shutDownCleanly && (haNode.status === 'online' || this.services.lostOn(node.name).length > 0))
         );
+      if (haNode.lrmStoppedAtMs !== undefined) return false;
       const mode = haNode.requested ? 'maintenance' : 'active';
       return node.power === 'up' && (haNode.lrmMode !== mode || haNode.status !== (mode === 'maintenance' ? 'maintenance' : 'online'));
     });

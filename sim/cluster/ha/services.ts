@@ -269,6 +269,7 @@ export class SimHaServices {
     const to = this.#world.findNode(service.target ?? '');
     if (from === undefined || to === undefined || !from.alive) return;
     if (service.work === 'asked') {
+      if (this.#lacksLrm(service)) return;
       if (service.guest.lock === 'migrate') this.setState(service, 'started');
       if (service.guest.lock !== undefined) return;
       this.#work(service, this.#relocate(service.guest, from, to));
@@ -315,6 +316,10 @@ export class SimHaServices {
     });
   }
 
+  #lacksLrm({ node }: SimHaService): boolean {
+    return this.#nodes.get(node)?.lrmStoppedAtMs !== undefined;
+  }
+
   #movingFrom(node: string): number {
     return this.all.filter((service) => service.node === node && service.target !== undefined).length;
   }
@@ -327,7 +332,7 @@ export class SimHaServices {
     if (state === 'fence') return true;
     const here = this.#world.findNode(service.node);
     if (state === 'freeze') return here?.joined === true;
-    if (state === 'migrate' || state === 'relocate') return here?.alive === true;
+    if (state === 'migrate' || state === 'relocate') return here?.alive === true && !this.#lacksLrm(service);
     if (work !== 'none') return true;
     if (requested === 'started' && (state !== 'started' || !guest.up))
       return here?.joined === true && here.power === 'up' && (guest.lock === undefined || guest.lock === 'migrate');

@@ -23,6 +23,10 @@ export interface SimHaNode {
   noQuorumSinceMs: number | undefined;
   /** True if the LRM has just restarted. It then reports `active` once before it reads the maintenance request. */
   isLrmStarting: boolean;
+  /** The time since which the LRM has not run, because systemd has skipped its start. Its last report then stays in place. */
+  lrmStoppedAtMs: number | undefined;
+  /** True if the master always reads the first report of a starting LRM. Otherwise that is left to chance. */
+  isFirstReportSeen: boolean;
 }
 
 export type SimHaServiceState =

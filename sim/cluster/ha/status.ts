@@ -103,7 +103,7 @@ export function listHaStatusRows(world: HaStatusWorld, from: SimNode): Record<st
       id: `lrm:${node.name}`,
       node: node.name,
       status: formatLrmStatus(world, node),
-      timestamp: getLastStatusTimeS(world, node.name),
+      timestamp: getLrmStatusTimeS(world, node),
       type: 'lrm',
     });
   for (const service of listManagedServices(world)) {
@@ -150,6 +150,10 @@ function getLastStatusTimeS(world: HaStatusWorld, name: string): number {
   return Math.floor((Math.floor(lastReportMs / everyMs) * everyMs) / 1000);
 }
 
+function getLrmStatusTimeS(world: HaStatusWorld, { name, lrmStoppedAtMs = Number.POSITIVE_INFINITY }: SimHaNode): number {
+  return Math.min(getLastStatusTimeS(world, name), Math.floor(lrmStoppedAtMs / 1000));
+}
+
 function listManagedServices(world: HaStatusWorld): SimHaService[] {
   return world.ha.services.all.filter(({ requested }) => requested !== 'ignored');
 }
@@ -162,7 +166,7 @@ function buildLrmStatus(world: HaStatusWorld, node: SimHaNode): Record<string, u
   );
   const { lastResult: last } = node;
   if (last !== undefined && Object.keys(results).length === 0) results[last.uid] = { exit_code: 0, sid: last.sid, state: last.state };
-  return { mode: node.lrmMode, results, state: getLrmState(world, node), timestamp: getLastStatusTimeS(world, node.name) };
+  return { mode: node.lrmMode, results, state: getLrmState(world, node), timestamp: getLrmStatusTimeS(world, node) };
 }
 
 function getLrmState(world: HaStatusWorld, node: SimHaNode): string {
@@ -195,7 +199,7 @@ function getDisplayedState({ state, guest }: SimHaService): string {
 }
 
 function formatMasterStatus(world: HaStatusWorld, master: string): string {
-  return `${master} (${isStatusStale(world, master) ? 'old timestamp - dead?' : 'active'}, ${world.longTime(getLastStatusTimeS(world, master) * 1000)})`;
+  return `${master} (${isStatusStale(world, getLastStatusTimeS(world, master)) ? 'old timestamp - dead?' : 'active'}, ${world.longTime(getLastStatusTimeS(world, master) * 1000)})`;
 }
 
 function formatFencingStatus(armed: boolean): string {
@@ -203,8 +207,8 @@ function formatFencingStatus(armed: boolean): string {
 }
 
 function formatLrmStatus(world: HaStatusWorld, node: SimHaNode): string {
-  const active = getLrmState(world, node) !== 'wait_for_agent_lock' && !isStatusStale(world, node.name);
-  const mode = isStatusStale(world, node.name)
+  const active = getLrmState(world, node) !== 'wait_for_agent_lock' && !isStatusStale(world, getLrmStatusTimeS(world, node));
+  const mode = isStatusStale(world, getLrmStatusTimeS(world, node))
     ? 'old timestamp - dead?'
     : node.lrmMode === 'maintenance'
       ? 'maintenance mode'
@@ -212,9 +216,9 @@ function formatLrmStatus(world: HaStatusWorld, node: SimHaNode): string {
         ? 'active'
         : 'idle';
   const watchdog = world.findNode(node.name)?.pve === 9 ? `, watchdog ${active ? 'active' : 'standby'}` : '';
-  return `${node.name} (${mode}${watchdog}, ${world.longTime(getLastStatusTimeS(world, node.name) * 1000)})`;
+  return `${node.name} (${mode}${watchdog}, ${world.longTime(getLrmStatusTimeS(world, node) * 1000)})`;
 }
 
-function isStatusStale(world: HaStatusWorld, name: string): boolean {
-  return world.timers.now() / 1000 - getLastStatusTimeS(world, name) > staleAfterS;
+function isStatusStale(world: HaStatusWorld, timeS: number): boolean {
+  return world.timers.now() / 1000 - timeS > staleAfterS;
 }

@@ -100,6 +100,7 @@ function getActiveState(world: SimCluster, node: SimNode, name: string): string 
   const short = name.replace(/\.service$/, '');
   if (short === 'proxlb') return node.proxlb;
   if (short === 'proxpatch' && node.spec.proxpatch !== undefined) return node.spec.proxpatch === 'active' ? 'active' : 'inactive';
+  if (short === 'pve-ha-lrm' && world.ha.nodes.get(node.name)?.lrmStoppedAtMs !== undefined) return 'inactive';
   if (short === 'corosync' && !world.clustered) return 'inactive';
   if (short === 'pve-guests' && node.guestsIssuedAtMs > world.timers.now()) return node.sickUnits.get(short) ?? 'activating';
   return node.sickUnits.get(short) ?? (pveUnits.includes(short) ? 'active' : undefined);
@@ -231,6 +232,7 @@ function startUnits(process: SimProcess, names: readonly string[]): number {
   let exitCode = 0;
   for (const name of names) {
     if (/^proxlb(\.service)?$/.test(name) && process.node.proxlb !== undefined) process.node.proxlb = 'active';
+    else if (toFullUnitName(name) === 'pve-ha-lrm.service' && !process.node.isPlain) process.world.ha.startLrm(process.node);
     else if (process.node.enabledServices.includes(toFullUnitName(name))) startService(process, toFullUnitName(name));
     else if (getActiveState(process.world, process.node, name) === undefined)
       exitCode = process.fail(5, `Failed to start ${toFullUnitName(name)}: Unit ${toFullUnitName(name)} not found.`);
