@@ -9,8 +9,9 @@ import { fileURLToPath } from 'node:url';
 import type { Ports } from '../src/ports/ports.ts';
 import { isRunOver, type RunState } from '../src/engine/journal/run-state.ts';
 import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
+import { lrmDropInPath } from '../src/model/cluster/ha-lrm.ts';
 import type { FaultContext } from '../sim/faults/fault.ts';
-import { runScenario, type ScenarioResult } from '../sim/scenario/runner.ts';
+import { runScenario, type AgentMain, type ScenarioResult } from '../sim/scenario/runner.ts';
 import { parseScenario, type Scenario } from '../sim/scenario/scenario.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
@@ -149,7 +150,9 @@ export async function playScenario(
       found = findUnfinishedJournal(files()) ?? found;
       if (swap === undefined) return runProxrollAgent(ports, life);
       const config = lives < swap.life ? withSplitTurns(life.config, parseJournal(swap.run, swap.text).state) : life.config;
-      return runProxrollAgent(withRunId(ports, swap.run), { ...life, config });
+      const predatesLrmBlock = lives < swap.life && !swap.text.includes('"lrm-blocked"');
+      const onEvent = predatesLrmBlock ? withoutLrmBlock(life.onEvent, faultContext) : life.onEvent;
+      return runProxrollAgent(withRunId(ports, swap.run), { ...life, config, onEvent });
     },
     {
       hooks: [
@@ -201,6 +204,16 @@ function withSplitTurns(config: Scenario['config'], { plan }: RunState): Scenari
     return [vmid, isSplit ? { ...guest, snapshot: 'keep' } : guest] as const;
   });
   return { ...config, guests: { ...guests, patch: Object.fromEntries(patch) } };
+}
+
+type EventListener = Parameters<AgentMain>[1]['onEvent'];
+
+/** Releases up to 0.4.0 did not block a drained node's LRM, so the processes that stand in for them leave no trace of that. */
+function withoutLrmBlock(onEvent: EventListener, context: FaultContext | undefined): EventListener {
+  return (event, text) => {
+    for (const node of context?.world.nodes ?? []) node.files.delete(lrmDropInPath);
+    if (!('loan' in event && event.loan.kind === 'lrm-blocked')) onEvent(event, text);
+  };
 }
 
 /** The names of units on the nodes contain the run ID, so the new run must get the same ID as the old one. */

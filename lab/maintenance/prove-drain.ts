@@ -39,10 +39,12 @@ export async function proveDrain(labRun: LabRun, { deb, seed }: LabRequest): Pro
     await powerOnOnceMissed(fixture, node);
     verdicts.push(...(await verifyNoOtherRunStarts(fixture, name)));
     verdicts.push(await verifyDrained(fixture, name, `${name} is still drained after it was powered off and on`));
+    verdicts.push(await verifyLrmState(fixture, name, 'inactive', `systemd has skipped the start of pve-ha-lrm on ${name}`));
     drainedPeriods.push({ host: name, fromMs, toMs: Date.now() });
     await runAsOperatorOrThrow(cluster, `proxroll undrain ${name}`);
     const { phase } = await readProxrollStatus(cluster);
     verdicts.push(createVerdict(`undrain ${name} finishes the run`, phase === 'finished' ? [] : [`it is ${phase}`]));
+    verdicts.push(await verifyLrmState(fixture, name, 'active', `undrain has started pve-ha-lrm on ${name}`));
   }
   verdicts.push(...(await verifyRemovalWhileDrained(fixture, deb)));
 
@@ -97,6 +99,11 @@ async function verifyDrained({ cluster, world }: ClusterFixture, name: string, r
     ...findMissingText(status, new RegExp(`proxroll undrain ${name}`)),
     ...(paused?.code === 'node.drained' ? [] : [`the pause code is ${paused?.code ?? 'missing'}`]),
   ]);
+}
+
+async function verifyLrmState({ cluster }: ClusterFixture, name: string, expected: string, requirement: string): Promise<Verdict> {
+  const state = (await captureAsOperator(cluster, 'systemctl is-active pve-ha-lrm', name)).stdout.trim();
+  return createVerdict(requirement, state === expected ? [] : [`it is ${state}`]);
 }
 
 /** Verifies that neither a second drain nor the timer starts a run or moves a guest. */

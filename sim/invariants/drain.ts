@@ -51,29 +51,28 @@ function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHan
   return early === undefined ? undefined : `${early.event.type} happened while ${node} was drained, although nobody had undrained it`;
 }
 
-/**
- * The node must stay safe for as long as it is drained. The manual names two ways in which its boot brings guests back: "Start at boot", and
- * the HA manager's early failback (see `checkNoMoveToOlderRelease`).
- */
+/** The node must stay safe for as long as it is drained. Its boot may start only guests with "Start at boot" that the drain has announced. */
 function findLapse(
   { node, journalLength, endRequestedAt }: NodeHandover,
   { facts, journal, world, config }: RunHistory,
 ): string | undefined {
+  const pause = journal.slice(journalLength).find(({ event }) => event.type === 'run.paused')?.event;
+  const announced = pause?.type === 'run.paused' ? (/set to start whenever[^;]*/.exec(pause.seen)?.[0] ?? '') : '';
+  const isAnnounced = (title: string): boolean => announced.includes(title) || / more$/.test(announced);
   const placedByOperator = new Set<number>();
   const fromIndex = journal[journalLength]?.at ?? facts.length;
   const untilIndex = endRequestedAt === undefined ? facts.length : (journal[endRequestedAt]?.at ?? facts.length);
-  let [hasBooted, hasRejoined] = [false, false];
+  let hasBooted = false;
   for (const { event, index } of facts.slice(0, untilIndex)) {
     const manual = getFaultEffect(event, 'moves-guest') ?? getFaultEffect(event, 'brings-guest') ?? getFaultEffect(event, 'starts-guest');
     if (manual !== undefined) placedByOperator.add(manual.vmid);
     if (index < fromIndex) continue;
     hasBooted ||= event.type === 'node.up' && event.node === node;
-    hasRejoined ||= event.type === 'node.rejoined' && event.node === node;
     if (event.type === 'ceph.noout' && event.host === node && !event.on) return `noout was unset while ${node} was drained`;
     if (event.type !== 'guest.runs' || event.node !== node || placedByOperator.has(event.vmid)) continue;
     const guest = world.guests.find(event.vmid);
-    const isEarlyFailback = hasRejoined && guest?.ha !== undefined;
-    if (isEarlyFailback || (hasBooted && guest?.onBoot === true) || readGuestPolicy(event.vmid, { world, config }) === 'leave') continue;
+    if ((hasBooted && guest?.onBoot === true && isAnnounced(event.title)) || readGuestPolicy(event.vmid, { world, config }) === 'leave')
+      continue;
     return `${event.title} ran on ${node} while it was drained`;
   }
   return undefined;

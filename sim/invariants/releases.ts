@@ -1,37 +1,26 @@
 /** The invariant for clusters whose nodes run different releases of Proxmox VE. */
 import { getFaultEffect } from '../world/events.ts';
-import { isInMaintenance, type RunHistory } from './history.ts';
+import type { RunHistory } from './history.ts';
 
 /**
  * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
- *
- * So is an early failback. The HA manager may count a node in maintenance as online for a moment after the node's HA service has started
- * (`update` in PVE::HA::NodeStatus). It then moves guests back to the node and evacuates them again, whatever the run is doing.
- * The manager's recovery of a guest that a power failure has stopped is exempt too, because the run has no part in it.
+ * So is the manager's recovery of a guest that a power failure has stopped, because the run has no part in it.
  */
-export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHistory, 'facts' | 'journal' | 'world'>): string | undefined {
+export function checkNoMoveToOlderRelease({ facts, world }: Pick<RunHistory, 'facts' | 'world'>): string | undefined {
   const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
   const manualTargets = new Map<number, string>();
-  const rejoinedInMaintenance = new Set<string>();
-  const earlyFailbackNodes = new Map<number, string>();
   const stoppedByPowerLoss = new Set<number>();
-  for (const [index, { event }] of facts.entries()) {
+  for (const { event } of facts) {
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
     if (upgraded !== undefined) releases.set(upgraded, 9);
-    if (event.type === 'node.rejoined' && isInMaintenance(journal, index, event.node)) rejoinedInMaintenance.add(event.node);
     if (event.type === 'guest.stopped' && event.cause === 'power-loss') stoppedByPowerLoss.add(event.vmid);
     if (event.type === 'guest.runs') stoppedByPowerLoss.delete(event.vmid);
     if (event.type !== 'migration.started') continue;
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
     const isManaged = world.guests.find(event.vmid)?.ha !== undefined;
     if (isManaged && stoppedByPowerLoss.has(event.vmid)) continue;
-    if (isManaged && rejoinedInMaintenance.has(event.to) && isInMaintenance(journal, index, event.to)) {
-      earlyFailbackNodes.set(event.vmid, event.to);
-      continue;
-    }
-    if (earlyFailbackNodes.get(event.vmid) === event.from && isInMaintenance(journal, index, event.from)) continue;
     const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
     if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }

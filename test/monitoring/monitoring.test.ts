@@ -152,6 +152,7 @@ test('every alert fires exactly when it should', { skip: missing('promtool') }, 
 /** The compiler reports an error if a kind is missing here. */
 const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   'ha-maintenance': true,
+  'lrm-blocked': true,
   noout: true,
   'osds-stopped': true,
   hook: true,

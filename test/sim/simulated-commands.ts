@@ -140,7 +140,7 @@ function getCommandForm([program, ...words]: Argv): string {
 function isRealInLab(form: string): boolean {
   const [program = ''] = form.split(' ');
   const fromDebian =
-    /^(apt-get|apt-mark|busctl|cat|corosync-quorumtool|date|df|dpkg|dpkg-query|find|findmnt|grep|head|hostname|ip|journalctl|mkdir|od|rm|rmdir|sh|stat|systemctl|systemd-run|tee|touch|true)$/;
+    /^(apt-get|apt-mark|busctl|cat|corosync-quorumtool|date|df|dpkg|dpkg-query|find|findmnt|grep|head|hostname|ip|journalctl|mkdir|od|rm|rmdir|sh|stat|sync|systemctl|systemd-run|tee|touch|true)$/;
   return fromDebian.test(program) && !/\/etc\/pve|\/log\/pve/.test(form);
 }
 

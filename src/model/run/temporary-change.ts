@@ -3,6 +3,7 @@
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
+import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
 import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall } from './hook.ts';
@@ -46,6 +47,8 @@ export type TemporaryChange =
   | NodeChangeBase<'proxlb'>
   /** `precondition` says what the administrator must do before the maintenance may end, if ending it right away would endanger guests. */
   | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string })
+  /** A systemd drop-in keeps the node's HA service from starting while the node is in HA maintenance. */
+  | NodeChangeBase<'lrm-blocked'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
   | (NodeChangeBase<'noout'> & { readonly osds?: readonly number[] })
   /**
@@ -112,6 +115,10 @@ export function isAwaitingOfflineServer(change: TemporaryChange, changes: readon
   return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.sake);
 }
 
+export function isLrmBlocked(node: string, changes: readonly TemporaryChange[]): boolean {
+  return changes.some((change) => change.kind === 'lrm-blocked' && change.node === node);
+}
+
 /** Lists the guests that the run will start once their node is back, unless the node starts them itself. */
 export function listGuestsAwaitingStart(changes: readonly TemporaryChange[]): readonly TemporaryGuestChange[] {
   const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];
@@ -147,6 +154,12 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ node }) => `${node} is in HA maintenance`,
     byHand: ({ node, precondition }) =>
       `${precondition === undefined ? '' : `first ${precondition}; only then: `}ha-manager crm-command node-maintenance disable ${node}`,
+  },
+  'lrm-blocked': {
+    name: ({ node }) => `${lrmUnit} blocked on ${node}`,
+    text: ({ node }) => `${lrmUnit} is kept from starting on ${node}, so that HA moves no guest there`,
+    byHand: ({ node }) =>
+      `on ${node}, once its HA maintenance has ended: rm -f ${lrmDropInPath}; systemctl daemon-reload; systemctl start ${lrmUnit}`,
   },
   noout: {
     name: ({ node }) => `${node} noout`,

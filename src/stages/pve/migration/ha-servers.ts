@@ -46,8 +46,8 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
 }
 
 /**
- * Moves the backup and file servers. A node that boots can appear to be out of maintenance for a moment, and the HA manager would use that
- * moment to restart them on it, whoever is using them.
+ * Moves the backup and file servers. The HA manager would restart them when the maintenance ends, so a server that is in use by then would
+ * keep the whole node in maintenance.
  */
 export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
   const { config } = context.runtime;

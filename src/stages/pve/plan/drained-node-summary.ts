@@ -33,6 +33,7 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
     seen: [
       running.length === 0 ? `no guest runs on ${node}` : `still running, as the policy "leave" allows: ${formatTitles(running)}`,
       ...(has('ha-maintenance') ? ['it is in HA maintenance'] : []),
+      ...(has('lrm-blocked') ? ['its HA service (pve-ha-lrm) will not start until undrain, so that HA moves no guest there'] : []),
       ...(has('noout') ? ['Ceph noout is set'] : []),
       ...(shutDown.length === 0 ? [] : [`shut down for the maintenance: ${formatTitles(shutDown)}`]),
       ...(stopped.length === 0 ? [] : [`already stopped, and left on ${node}: ${formatTitles(stopped)}`]),

@@ -191,7 +191,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
     ...nodes('osds-stopped').map((node): Step => ({ id: buildRevertStepId(node, 'start-osds'), kind: 'start-osds', node, why })),
     ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', node, why })),
     ...nodes('noout').map((node): Step => ({ id: buildRevertStepId(node, 'protect-off'), kind: 'protect-off', node, why })),
-    ...nodes('ha-maintenance').map((node): Step => ({
+    ...[...new Set([...nodes('ha-maintenance'), ...nodes('lrm-blocked')])].map((node): Step => ({
       id: buildRevertStepId(node, 'maintenance-off'),
       kind: 'maintenance-off',
       node,

@@ -19,6 +19,7 @@ import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
 import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
 import { repeatNodeChecks } from './wait-for-checks.ts';
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 
@@ -87,7 +88,8 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   },
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for
   // that.
-  probe: async ({ node }, _remembered, context) => {
+  probe: async (step, _remembered, context) => {
+    const { node } = step;
     // The HA manager's status is only trusted once the request to end maintenance has been queued. Before that, the node may look normal
     // merely because the request to begin maintenance has not been processed yet.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
@@ -96,6 +98,8 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
     if (status?.maintenanceRequested === true) return { yes: false, seen: `the HA manager still has a maintenance request for ${node}` };
     if (context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node))
       await context.record({ type: 'loan.returned', loan: { kind: 'ha-maintenance', node } });
+    // The LRM starts only now, because it would otherwise find the request, and put the node back into maintenance for a moment.
+    await unblockLrmAfterMaintenance(step, context);
     return { yes: true } satisfies StepProbeResult;
   },
   pollMs: 500,

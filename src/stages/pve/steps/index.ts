@@ -8,6 +8,7 @@ import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
 import { drainHandler, stopGuestsHandler } from './drain.ts';
 import { stopRebootAlertTimersHandler, startRebootAlertTimersHandler } from './reboot-guard.ts';
 import { makeNewKernelDefaultHandler, armKernelTrialBootHandler } from './kernel-trial.ts';
+import { withLrmBlock } from './ha-lrm.ts';
 import { haMaintenanceOffHandler, haMaintenanceOnHandler } from './ha-maintenance.ts';
 import { setCephNooutHandler, unsetCephNooutHandler } from './ceph-noout.ts';
 import { restartCephHandler } from './ceph-restart.ts';
@@ -28,7 +29,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'balancer-on': resumeLoadBalancerHandler,
   'maintenance-on': haMaintenanceOnHandler,
   'maintenance-off': haMaintenanceOffHandler,
-  drain: drainHandler,
+  drain: withLrmBlock(drainHandler),
   'stop-guests': stopGuestsHandler,
   protect: setCephNooutHandler,
   'protect-off': unsetCephNooutHandler,

@@ -251,13 +251,14 @@ export function listStoppedOnbootGuests(
 /** Proxmox VE considers a node's HA local resource manager (LRM) dead if it has not reported for this long. */
 const lrmTimeoutS = 30;
 
-export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly string[] {
+/** @param isLrmBlocked True if the run keeps the node's LRM from starting. The step that returns the guests then waits for its report. */
+export function listHaRecoveryProblems(node: string, ha: HaFacts, isLrmBlocked = false): readonly string[] {
   if (ha.kind === 'unused') return [];
   const status = ha.nodes[node];
   if (status === undefined) return [`the HA manager does not list ${node}`];
   return [
     ...(status.state === 'online' || status.state === 'maintenance' ? [] : [`the HA manager reports ${node} as ${status.state}`]),
-    ...(status.lrmAgeS > lrmTimeoutS
+    ...(status.lrmAgeS > lrmTimeoutS && !isLrmBlocked
       ? [`pve-ha-lrm on ${node} has not reported for ${Math.round(status.lrmAgeS)} s and may be stuck`]
       : []),
     ...ha.services

@@ -12,7 +12,8 @@ import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
-import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { lrmUnit } from '../../../model/cluster/ha-lrm.ts';
+import { isLrmBlocked, listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { lacksOnlyRedundancy, type ZfsHealth } from '../../../model/cluster/node.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
@@ -250,9 +251,10 @@ async function checkNode(step: WaitForNodeRecoveryStep, context: RunContext): Pr
   // pending changes from the Proxmox VE web interface. After manual maintenance, such a change is shown for acceptance instead.
   const links = before.links === undefined || isManual ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
   const zfs = mayHaveRebooted(step, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
+  const activeServices = before.activeServices.filter((unit) => unit !== lrmUnit || !isLrmBlocked(node, context.state().loans));
   const problems = listNodeRecoveryProblems(
     node,
-    { ...before, ...links },
+    { ...before, ...links, activeServices },
     { ...now, zfs },
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context.state().loans).length > 0,
@@ -340,7 +342,10 @@ async function checkHaRecovery(
   if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
   const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   const next = findHaRecoveryAdvice(node, now);
-  return { problems: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
+  return {
+    problems: listHaRecoveryProblems(node, now, isLrmBlocked(node, context.state().loans)),
+    ...(next === undefined ? {} : { next }),
+  };
 }
 
 /**

@@ -69,9 +69,11 @@ function listHaMaintenance(node: string, cluster: ClusterState): readonly Tempor
   if (status === undefined || !(status.maintenanceRequested || status.state === 'maintenance')) return [];
   const isMember = cluster.nodes.some(({ name }) => name === node);
   const guests = isMember ? listForbiddenHaFailbacks({ node }, cluster).map(({ guest }) => guest) : [];
-  if (guests.length === 0) return [{ kind: 'ha-maintenance', node }];
+  // Every drain that turns on HA maintenance also blocks the node's LRM.
+  const block = { kind: 'lrm-blocked', node } as const;
+  if (guests.length === 0) return [{ kind: 'ha-maintenance', node }, block];
   const precondition = `bring ${node} up on the release of the other nodes, or suspend HA (${formatHaIgnoreCommands(guests)})`;
-  return [{ kind: 'ha-maintenance', node, precondition }];
+  return [{ kind: 'ha-maintenance', node, precondition }, block];
 }
 
 function listNooutFlags(node: string, cluster: ClusterState): readonly TemporaryChange[] {

@@ -1,4 +1,6 @@
 /** Checks a node's services, failed units and outdated processes. */
+import { lrmUnit } from '../../../../model/cluster/ha-lrm.ts';
+import { isLrmBlocked } from '../../../../model/run/temporary-change.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightCheckFindings } from '../check-context.ts';
 
@@ -8,7 +10,7 @@ const clusterServices = ['pve-cluster', 'corosync'];
 const haServices = ['pve-ha-lrm', 'pve-ha-crm'];
 
 /** Checks that the node's essential services are running. */
-export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster }) =>
+export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster, scope }) =>
   hosts.flatMap(({ node, facts: { services } }) => {
     if (!services.known) return buildReadFailureFinding(node, `the state of the services of ${node} is unknown`, services.why);
     const isStandalone = cluster.membership.kind === 'lone';
@@ -16,6 +18,7 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster }) =
     return Object.entries(services.value).flatMap(([name, state]): PreflightCheckFindings => {
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
+      if (shortName === lrmUnit && state === 'inactive' && isLrmBlocked(node, scope.loans ?? [])) return [];
       const what = `${name} is not running on ${node}`;
       // Many administrators disable the HA services when they have no HA resources, so an inactive HA service is not a failure in that
       // case.

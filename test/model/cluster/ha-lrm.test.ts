@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HaFacts, HaRule, HaServiceFacts } from '../../../src/model/cluster/cluster-state.ts';
+import { isLrmNeededForDrain, mayHaRestartContainerOn } from '../../../src/model/cluster/ha-lrm.ts';
+import { knownValue } from '../../../src/model/query-result.ts';
+
+function buildHa(service: Partial<HaServiceFacts>, rules: readonly HaRule[] | 'unread' = [], maintenanceRequested = true): HaFacts {
+  return {
+    kind: 'used',
+    nodes: { pve2: { state: 'maintenance', maintenanceRequested, lrmMode: 'maintenance', lrmState: 'maintenance', lrmAgeS: 3 } },
+    services: [{ sid: 'ct:110', node: 'pve1', state: 'started', requested: 'started', ...service }],
+    ...(rules === 'unread' ? {} : { rules: knownValue(rules) }),
+  };
+}
+
+const prefer = (node: string): HaRule => ({ kind: 'node-affinity', id: 'home', services: ['ct:110'], nodes: [node], strict: false });
+
+for (const [service, ha, expected] of [
+  ['a container that left the node', buildHa({ maintenanceNode: 'pve2' }), true],
+  ['a container whose rule names the node', buildHa({}, [prefer('pve2')]), true],
+  ['a container whose rules are unknown', buildHa({}, 'unread'), true],
+  ['a container whose rule names another node', buildHa({}, [prefer('pve1')]), false],
+  ['a container that left another node', buildHa({ maintenanceNode: 'pve3' }), false],
+  ['a stopped container', buildHa({ maintenanceNode: 'pve2', requested: 'stopped' }), false],
+  ['a VM that left the node', buildHa({ sid: 'vm:110', maintenanceNode: 'pve2' }), false],
+] as const)
+  test(`HA ${expected ? 'may' : 'does not'} restart ${service}`, () => {
+    assert.equal(mayHaRestartContainerOn('pve2', ha), expected);
+  });
+
+for (const [situation, ha, expected] of [
+  ['the node is empty and in maintenance', buildHa({}), false],
+  ['a stopped service is on the node', buildHa({ node: 'pve2', state: 'stopped', requested: 'stopped' }), false],
+  ['a service has been started on the node', buildHa({ node: 'pve2' }), true],
+  ['the maintenance has been ended by hand', buildHa({}, [], false), true],
+] as const)
+  test(`a drain ${expected ? 'needs' : 'does not need'} the LRM if ${situation}`, () => {
+    assert.equal(isLrmNeededForDrain('pve2', ha), expected);
+  });
