@@ -38,8 +38,8 @@ import { isTransientError, wrapQueryErrorAsStepNotStarted, UnreadableStateError 
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { buildOldKernelBootedPauseError, rearmKernelTrialBoot, findActiveKernelTrialBoot } from './kernel-trial.ts';
 import { readStorageDependencies } from '../discovery/dependencies.ts';
-import { readGuestsOnNode } from '../discovery/live-guests.ts';
-import { findPresentCeph, listActiveGuests } from '../discovery/node-selectors.ts';
+import { readGuestsOnNode, readNodeBootState } from '../discovery/live-guests.ts';
+import { findPresentCeph, getHostFacts, isAutostartingGuests, listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
 import { handOverCephDaemons } from './ceph-handover.ts';
 import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
@@ -47,6 +47,7 @@ import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
 import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
 import { recordGuestsStoppedByNodeReboot, filterRunningGuests } from '../migration/remaining-guests.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 
@@ -323,8 +324,41 @@ async function assertSafeToReboot(node: string, context: RunContext): Promise<Cl
   // Ceph can lose a monitor or an OSD within seconds, so a node with Ceph daemons is never judged by a cached state.
   const runsCeph = findPresentCeph(context.getClusterState())?.daemons?.some(({ host }) => host === node) === true;
   const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, runsCeph ? 0 : freshClusterStateMaxAgeMs);
+  const { uptimeS, services } = getHostFacts(cluster, node);
+  if (uptimeS.known && services.known && isAutostartingGuests(uptimeS.value, services.value)) {
+    await waitUntilGuestsAutostarted(node, context);
+    await context.refreshClusterState();
+    return assertSafeToReboot(node, context);
+  }
   await assertQuorum(node, cluster, context);
   return cluster;
+}
+
+/**
+ * A node that has booted since its drain looks empty until it has rejoined the cluster and started its guests.
+ *
+ * @throws PauseError
+ */
+async function waitUntilGuestsAutostarted(node: string, context: RunContext): Promise<void> {
+  const poll = async (): Promise<PollResult<void>> => {
+    const { startsGuests, pveGuestsState } = await readNodeBootState(node, context);
+    if (!startsGuests) return { value: undefined };
+    return {
+      waitingFor: `${node} to start its guests, because it has booted since it was drained`,
+      onTimeout: () => {
+        throw new PauseError('reboot.unsafe', {
+          what: `${formatRefusal(node, context)}: it has booted and is still starting its guests`,
+          seen: `pve-guests is ${pveGuestsState}`,
+          next: `on ${node}: systemctl status pve-guests; then: proxroll resume`,
+        });
+      },
+    };
+  };
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
+  await waitUntil(
+    { purpose: 'precondition', timeoutMs, pollMs: 2000, notice: { subject: node, afterMs: 0, cleared: 'it has started its guests' }, poll },
+    context,
+  );
 }
 
 /**
