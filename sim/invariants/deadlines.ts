@@ -8,7 +8,7 @@ import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/s
 import { patchRunStages } from '../../src/stages/index.ts';
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
-import { findDisruptionOutsideWindows, isOutsideWindows } from './windows.ts';
+import { findDisruptionOutsideWindows, isWindowClosed } from './windows.ts';
 
 /** A step checks its deadline only between polls, and each query of the last poll can run into its own timeout. */
 const slackMs = 15 * 60_000;
@@ -32,12 +32,6 @@ function getStartupDelaysMs({ guests, spec, ceph, beganMs, log }: RunHistory['wo
   return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs + resyncMs + ceph.rebalancesUntilMs - beganMs);
 }
 
-/** Each wait for an alert has a limit of its own, also if the alert begins to fire after the step has started. */
-function countAlertWaits(journal: RunHistory['journal'], fromMs: number, toMs: number): number {
-  const isAlertWait = (what: string): boolean => /^waiting up to .* (firing|Alertmanager)/.test(what);
-  return journal.filter(({ atMs, event }) => atMs >= fromMs && atMs <= toMs && event.type === 'warned' && isAlertWait(event.what)).length;
-}
-
 function findOverlongStep({ facts, journal, config, endMs, stuck, processes, world }: RunHistory): string | undefined {
   const steps = new Map<StepId, Step>();
   const open = new Map<StepId, number>();
@@ -50,7 +44,6 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
     const allowedMs =
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +
-      countAlertWaits(journal, sinceMs, atMs) * config.deadlines.drain * 60_000 +
       (['rejoin', 'restart-ceph', 'start-osds'].includes(planned.kind) ? getStartupDelaysMs(world, rejoins) : 0);
     return atMs - sinceMs > allowedMs
       ? `${step} took ${formatDuration(atMs - sinceMs)}, but the limit is ${formatDuration(allowedMs)}`
@@ -132,11 +125,13 @@ function findLateStart(history: RunHistory): string | undefined {
   const began = journal.find(({ event }) => event.type === 'run.began');
   // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
   if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
-  const beganMs = began?.atMs ?? 0;
+  let beganMs = began?.atMs ?? 0;
   // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
   let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];
   for (const { atMs, wallMs, event } of journal) {
+    // A run that is started after a cancellation has its own deadline.
+    if (event.type === 'run.began') [beganMs, pausedMs, pausedSinceMs, setBackMs] = [atMs, 0, Number.NaN, 0];
     // A process that could not resume the run logs a second pause.
     if (event.type === 'run.paused' && Number.isNaN(pausedSinceMs)) pausedSinceMs = atMs;
     if (event.type === 'run.resumed' && !Number.isNaN(pausedSinceMs))
@@ -146,7 +141,7 @@ function findLateStart(history: RunHistory): string | undefined {
     if (event.type !== 'steps.planned' || !event.wave.startsWith('before:')) continue;
     const node = event.wave.slice('before:'.length);
     const config = getConfigAt(history, atMs);
-    if (isOutsideWindows(history, atMs)) return `${node} was started outside the maintenance windows`;
+    if (isWindowClosed(history, atMs, wallMs)) return `${node} was started outside the maintenance windows`;
     const lateMs = atMs - beganMs - pausedMs - setBackMs - config.deadlines.run * 60_000;
     if (lateMs > 0) return `${node} was started ${formatDuration(lateMs)} after the run's deadline`;
   }

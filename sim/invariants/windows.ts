@@ -10,26 +10,29 @@ export function findDisruptionOutsideWindows(history: RunHistory): string | unde
   return late === undefined ? undefined : `${describeCommand(late.command)} outside the maintenance windows`;
 }
 
-/** Returns whether the windows forbid work at a simulated time, by the clock of the node that runs proxroll. */
-export function isOutsideWindows(history: RunHistory, atMs: number): boolean {
-  const { windows, time_zone: timeZone } = getConfigAt(history, atMs);
-  if (windows.length === 0 || hasOperatorChosenTime(history, atMs)) return false;
+/** Returns whether the windows forbid a command. The clock may have jumped at any time between two journal entries, so both count. */
+function isOutsideWindows(history: RunHistory, atMs: number): boolean {
   const past = history.journal.filter((entry) => entry.atMs <= atMs);
-  const parsed = windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
-  const toWallClock = createWallClock(timeZone);
-  // The clock may have jumped at any time between two journal entries, so both of their offsets count.
   return [past.at(-1), history.journal[past.length]].every(
-    (entry) => entry === undefined || !isWindowOpenAt(parsed, toWallClock(atMs + entry.wallMs - entry.atMs)),
+    (entry) => entry === undefined || isWindowClosed(history, atMs, atMs + entry.wallMs - entry.atMs),
   );
 }
 
-/** The windows apply neither to a manual drain nor after `--now`. The timer keeps to them regardless of `--now`. */
+/** Returns whether the windows forbid work at a simulated time, when the clock of the node that runs proxroll shows `wallMs`. */
+export function isWindowClosed(history: RunHistory, atMs: number, wallMs: number): boolean {
+  const { windows, time_zone: timeZone } = getConfigAt(history, atMs);
+  if (windows.length === 0 || hasOperatorChosenTime(history, atMs)) return false;
+  const parsed = windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
+  return !isWindowOpenAt(parsed, createWallClock(timeZone)(wallMs));
+}
+
+/** The windows apply neither to a manual drain nor to the rest of a run that got `--now`. The timer keeps to them regardless of `--now`. */
 function hasOperatorChosenTime({ journal, processes }: RunHistory, atMs: number): boolean {
   const isTimer = processes.filter((process) => process.atMs <= atMs).at(-1)?.isStartedByTimer === true;
-  return journal.some(
-    ({ atMs: writtenMs, event }) =>
-      writtenMs <= atMs && ((event.type === 'run.began' && event.manualNode !== undefined) || ('ignoreWindows' in event && !isTimer)),
-  );
+  const past = journal.filter((entry) => entry.atMs <= atMs).map(({ event }) => event);
+  return past
+    .slice(Math.max(0, past.map(({ type }) => type).lastIndexOf('run.began')))
+    .some((event) => (event.type === 'run.began' && event.manualNode !== undefined) || ('ignoreWindows' in event && !isTimer));
 }
 
 /** A guest or other machine whose snapshot or upgrade has begun finishes its turn, because it could not be rolled back later. */

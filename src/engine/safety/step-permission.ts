@@ -23,6 +23,9 @@ import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from './time-left.ts';
 import { admitGuestsOfStep } from '../planning/admit-step.ts';
 
+/** A step that has begun must end or pause near its deadline, so it cannot wait for an alert as long as one that has not. */
+const maxAlertWaitInStepMs = 10 * 60_000;
+
 export interface StepAttempt {
   readonly step: Step;
   readonly progress: StepSituation['progress'];
@@ -82,11 +85,17 @@ async function findObstacle(
 ): Promise<Obstacle | undefined> {
   await assertNotHalted(step, conditions, context);
   if (conditions.needsAdmission) await admitGuestsOfStep(step, context.getClusterState(), context);
-  const alert = conditions.waitsForAlerts ? await findAlertObstacle(areGuestsDownForNode(step.node, context), context) : undefined;
+  const alert = conditions.waitsForAlerts ? await findBlockingAlert(step, context) : undefined;
   const obstacle =
     alert ?? (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context) : undefined);
   await assertNotHalted(step, conditions, context);
   return obstacle;
+}
+
+async function findBlockingAlert({ node }: Step, context: RunContext): Promise<Obstacle | undefined> {
+  const alert = await findAlertObstacle(areGuestsDownForNode(node, context), context);
+  const hasStepBegun = [...context.state().steps.values()].some(({ step, status }) => step.node === node && status === 'in-flight');
+  return alert !== undefined && hasStepBegun ? { ...alert, timeoutMs: Math.min(alert.timeoutMs, maxAlertWaitInStepMs) } : alert;
 }
 
 async function assertNotHalted(step: Step, conditions: StepConditions, context: RunContext): Promise<void> {
