@@ -1,7 +1,7 @@
 /** Checks how a run treats nodes: it keeps quorum, handles one node at a time, reboots each only once and reports the result truthfully. */
 import { checkExportersReported, isExporterTitle } from './exporters.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
-import type { SimNode } from '../hosts/node.ts';
+import { getNewestKernel, type SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
 import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { isGuestArrival } from './guests.ts';
@@ -149,18 +149,23 @@ function findChangeWithoutLock(history: RunHistory, index: number): string | und
     : `${actor} ran ${step} while ${holder ?? 'nobody'} held the lock`;
 }
 
-export function checkNodesRebootedOnce({ facts, journal }: RunHistory): string | undefined {
-  const seen = new Set<string>();
-  // After a cancellation, an operator may start a new run.
-  const countCancellations = (index: number): number =>
-    journal.filter(({ atMs, event }) => event.type === 'run.abandoned' && atMs <= (facts[index]?.atMs ?? 0)).length;
-  return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }, index) => {
-    if (wasShutDownByOperator(facts, node, index)) return undefined;
-    const key = `${node} ${countCancellations(index)}`;
-    if (seen.has(key)) return `${node} was rebooted a second time`;
-    seen.add(key);
-    return undefined;
+export function checkNodesRebootedOnce(history: RunHistory): string | undefined {
+  const rebootedAt = new Map<string, number>();
+  return findFirstViolation(history.facts, 'node.asked-to-reboot', ({ node }, index) => {
+    if (wasShutDownByOperator(history.facts, node, index)) return undefined;
+    const earlier = rebootedAt.get(node);
+    rebootedAt.set(node, index);
+    return earlier === undefined || isRebootDueInNewRun(node, earlier, index, history) ? undefined : `${node} was rebooted a second time`;
   });
+}
+
+/** A run that is started after a cancellation may reboot a node again that has since got packages, or has not booted its newest kernel. */
+function isRebootDueInNewRun(node: string, fromIndex: number, toIndex: number, { facts, journal, world }: RunHistory): boolean {
+  const types = journal.filter(({ at }) => at > fromIndex && at <= toIndex).map(({ event }) => event.type);
+  if (!types.includes('run.abandoned') || types.lastIndexOf('run.began') < types.indexOf('run.abandoned')) return false;
+  const events = facts.slice(fromIndex, toIndex).flatMap(({ event }) => ('node' in event && event.node === node ? [event] : []));
+  const kernel = events.flatMap((event) => (event.type === 'node.up' ? [event.kernel] : [])).at(-1);
+  return events.some(({ type }) => type === 'package.changed') || kernel !== getNewestKernel(world.node(node));
 }
 
 /** Checks that no node is rebooted while something prevents it from booting again. */
@@ -258,19 +263,7 @@ export function checkReportedNodesPatched({ facts, journal, world, config }: Run
     if (node === undefined && isDeleted(name, facts)) continue;
     if (node === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
-    const reportsNewerUpdates = done.left.some((line) => line.startsWith(`${name}: updates have appeared since its upgrade`));
-    const wasPlanned = ({ name: pending, to }: { readonly name: string; readonly to: string }): boolean =>
-      journal.some(
-        ({ event }) =>
-          event.type === 'steps.planned' &&
-          event.steps.some(
-            (step) =>
-              step.kind === 'upgrade' &&
-              step.node === name &&
-              step.set.changes.some((change) => change.name === pending && change.to === to),
-          ),
-      );
-    if (config.upgrade === 'full' && node.apt.upgradable.some((pending) => !reportsNewerUpdates || wasPlanned(pending)))
+    if (config.upgrade === 'full' && node.apt.upgradable.length > 0)
       return `${name} is reported as patched, but has ${node.apt.upgradable.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||

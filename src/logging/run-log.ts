@@ -9,7 +9,7 @@ import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { getStepKindWithoutStage, listPlannedCephRestarts, type Step } from '../model/plan/step.ts';
 import { describeEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
-import type { RunState } from '../engine/journal/run-state.ts';
+import { isPartlyPatched, type RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
 import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
 import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
@@ -347,8 +347,7 @@ export function formatFullRunLog(entries: readonly JournalEntry[], debug = false
 
 function describePatchedMachines(machines: readonly string[], { nodesDone, rebootOnly, manualNode }: RunState): readonly string[] {
   if (manualNode !== undefined) return [`the maintenance of ${manualNode} has ended`];
-  if (machines.length === 0)
-    return [nodesDone.some(({ hasOutdatedCeph }) => hasOutdatedCeph === true) ? 'no node is fully patched' : 'nothing was patched'];
+  if (machines.length === 0) return [nodesDone.some(isPartlyPatched) ? 'no node is fully patched' : 'nothing was patched'];
   const commandOnly = nodesDone.filter(ranOnlyUpdateCommand).map(({ node }) => node);
   const patched = machines.filter((machine) => !commandOnly.includes(machine));
   return [

@@ -120,6 +120,11 @@ export interface MachinePatchOutcome extends RunEventPayload<'node.done'> {
   readonly atMs: number;
 }
 
+/** A node that still needs work does not count as patched, even if its own steps succeeded. */
+export function isPartlyPatched({ hasOutdatedCeph, hasNewerUpdates }: MachinePatchOutcome): boolean {
+  return hasOutdatedCeph === true || hasNewerUpdates === true;
+}
+
 /** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */
 export function getStepRecoveryData(
   { steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>,

@@ -28,7 +28,7 @@ import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
 import type { Runtime, MachinePatchStage } from '../runtime.ts';
-import { shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
+import { isPartlyPatched, shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
 import { hasRunFailuresOrHealthProblems } from '../../gates/recovery.ts';
 import { listHooksOfSteps, listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
@@ -249,8 +249,9 @@ export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine)
   return 'subject' in result ? [] : result;
 }
 
-function wasPatched({ packages, rebooted, stage, failed, hasOutdatedCeph, restartedCephDaemons = 0 }: MachinePatchOutcome): boolean {
-  if (hasOutdatedCeph === true) return false;
+function wasPatched(done: MachinePatchOutcome): boolean {
+  const { packages, rebooted, stage, failed, restartedCephDaemons = 0 } = done;
+  if (isPartlyPatched(done)) return false;
   return packages > 0 || restartedCephDaemons > 0 || rebooted || (stage !== undefined && failed !== true);
 }
 

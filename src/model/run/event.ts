@@ -170,6 +170,8 @@ export type RunEvent =
        * `ceph.done` event records the result.
        */
       readonly hasOutdatedCeph?: true;
+      /** True if updates appeared while the node waited between its upgrade and its reboot. */
+      readonly hasNewerUpdates?: true;
     }
   /** `restarted` counts the node's Ceph daemons that were restarted. `left` describes those that still run old code, with the reasons. */
   | { readonly type: 'ceph.done'; readonly node: string; readonly restarted: number; readonly left: readonly string[] }

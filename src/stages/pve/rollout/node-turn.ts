@@ -88,12 +88,14 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   if (goesDown && mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
   await executeFinalWave(node, after, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
+  const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
   await context.record({
     type: 'node.done',
     node,
     packages: getUpgradePackages(before).changes.length,
     rebooted,
-    left: [...(after.left === undefined ? [] : [after.left]), ...(earlier === undefined ? [] : describeNewerUpdates(node, context))],
+    left: [...(after.left === undefined ? [] : [after.left]), ...newerUpdates],
+    ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   });
 }
