@@ -1,33 +1,54 @@
 /** Checks that a run never takes all DNS servers out of service together, whether it patches them or drains their node. */
+import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { listServicePorts } from '../services/service-ports.ts';
 import type { WorldEvent } from '../world/events.ts';
 import { readGuestPolicyAt } from './configuration.ts';
-import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { wasShutDownByOperator, type RunHistory, type TimedJournalEvent } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 
 export function checkDnsStaysAvailable(history: RunHistory): string | undefined {
+  const servers = history.world.guests.all.filter(({ spec }) => listServicePorts({ services: spec.inside?.services ?? [] }).includes(53));
+  const running = servers.filter(({ spec }) => spec.status !== 'stopped');
+  return findOverlappingTurns(servers, history) ?? (running.length < 2 ? undefined : findCommonOutage(running, history));
+}
+
+function findOverlappingTurns(servers: readonly SimGuest[], { journal }: RunHistory): string | undefined {
+  const titles = servers.map((guest) => formatGuestTitle(guest));
+  const inTurn = new Set<string>();
+  for (const entry of journal) {
+    trackTurns(inTurn, entry);
+    const patched = titles.filter((title) => inTurn.has(title));
+    if (patched.length > 1) return `${patched.join(' and ')} are both DNS servers and were patched at the same time`;
+  }
+  return undefined;
+}
+
+/** Updates the set of the nodes and machines whose turn has begun and not ended. */
+function trackTurns(inTurn: Set<string>, { event }: TimedJournalEvent): void {
+  if (event.type === 'run.began') inTurn.clear();
+  if (event.type === 'node.done') inTurn.delete(event.node);
+  const machine = event.type === 'steps.planned' ? /^(?:before|turn):(.*)$/.exec(event.wave)?.[1] : undefined;
+  if (machine !== undefined) inTurn.add(machine);
+}
+
+function findCommonOutage(servers: readonly SimGuest[], history: RunHistory): string | undefined {
   const { facts, world } = history;
-  const servers = world.guests.all.filter(
-    ({ spec }) => spec.status !== 'stopped' && listServicePorts({ services: spec.inside?.services ?? [] }).includes(53),
-  );
-  if (servers.length < 2) return undefined;
-  /** The node on which each stopped server last ran. */
-  const stopped = new Map<number, string>();
+  const stopped = new Set<number>();
   // An upgrade restarts services, so a server does not count as available during one.
   const upgrading = new Set<string>();
   const stopsByOperator = findStopsByOperator(history);
+  const isOut = ({ vmid, inside }: SimGuest): boolean => stopped.has(vmid) || upgrading.has(inside?.name ?? '');
   for (const { event, index } of facts) {
+    const wereAllOut = servers.every(isOut);
     if (event.type === 'apt.started' && event.what === 'upgrade') upgrading.add(event.node);
     if (event.type === 'apt.ended') upgrading.delete(event.node);
     if (event.type === 'guest.runs') stopped.delete(event.vmid);
     if (event.type === 'guest.stopped') {
       upgrading.delete(world.guests.find(event.vmid)?.inside?.name ?? '');
-      if (!stopsByOperator.has(index) && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index))
-        stopped.set(event.vmid, event.node);
+      if (!stopsByOperator.has(index) && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index)) stopped.add(event.vmid);
     }
-    const areAllOut = servers.every(({ vmid, inside }) => stopped.has(vmid) || upgrading.has(inside?.name ?? ''));
-    if (areAllOut && !mustStopTogether(servers, stopped, index, history) && !areStoppedForPatchedServer(servers, upgrading, index, history))
+    if (!wereAllOut && servers.every(isOut) && !mustStopTogether(servers, index, history))
       return `the DNS servers ${servers.map(({ title }) => title).join(' and ')} were out of service at the same time`;
   }
   return undefined;
@@ -37,36 +58,30 @@ function isOrderlyStop({ cause }: Extract<WorldEvent, { type: 'guest.stopped' }>
   return !['power-loss', 'node-down', 'storage-full'].includes(cause);
 }
 
-/** Servers that may not move have to stop together if they depend on the same machine, as their node or for their disks. */
-function mustStopTogether(servers: readonly SimGuest[], stopped: ReadonlyMap<number, string>, index: number, history: RunHistory): boolean {
-  if (!servers.every(({ vmid }) => stopped.has(vmid) && ['shutdown', 'leave'].includes(readGuestPolicyAt(vmid, index, history))))
-    return false;
-  const [first = [], ...others] = servers.map((guest) => [stopped.get(guest.vmid), ...listStorageHosts(guest, history)]);
-  return first.some((machine) => others.every((machines) => machines.includes(machine)));
+/** Returns whether the run is working on a machine that every server either is, or depends on with a policy that forbids it to move. */
+function mustStopTogether(servers: readonly SimGuest[], index: number, history: RunHistory): boolean {
+  const inTurn = new Set<string>();
+  for (const entry of history.journal.filter(({ at }) => at <= index)) trackTurns(inTurn, entry);
+  const mustStopFor = (machine: string, guest: SimGuest): boolean =>
+    formatGuestTitle(guest) === machine ||
+    (['shutdown', 'leave'].includes(readGuestPolicyAt(guest.vmid, index, history)) &&
+      listRequiredMachines(guest, index, history).includes(machine));
+  return [...inTurn].some((machine) => servers.every((guest) => mustStopFor(machine, guest)));
 }
 
-/** A DNS server that also has the disks of all the others can only be patched while they are shut down. */
-function areStoppedForPatchedServer(
-  servers: readonly SimGuest[],
-  upgrading: ReadonlySet<string>,
-  index: number,
-  history: RunHistory,
-): boolean {
-  const mustStopFor = (guest: SimGuest, provider: SimGuest) =>
-    readGuestPolicyAt(guest.vmid, index, history) === 'shutdown' &&
-    history.world.storages.all.some(({ id, servedBy }) => servedBy === provider.vmid && guest.disks.some(({ storage }) => storage === id));
-  return servers.some(
-    (provider) =>
-      upgrading.has(provider.inside?.name ?? '') && servers.every((guest) => guest === provider || mustStopFor(guest, provider)),
-  );
-}
-
-/** Lists the nodes and other machines whose restart takes the guest's disks away. */
-function listStorageHosts({ disks }: SimGuest, { world }: RunHistory): readonly string[] {
-  return world.storages.all
-    .filter(({ id }) => disks.some(({ storage }) => storage === id))
+/** Lists the guest's node, and the machines whose restart takes its disks away. */
+function listRequiredMachines(guest: SimGuest, index: number, { world, facts }: RunHistory): readonly string[] {
+  const findNode = ({ vmid, spec }: SimGuest): string =>
+    facts
+      .slice(0, index)
+      .flatMap(({ event }) => ((event.type === 'guest.runs' || event.type === 'guest.moved') && event.vmid === vmid ? [event.node] : []))
+      .at(-1) ?? spec.on;
+  const storageHosts = world.storages.all
+    .filter(({ id }) => guest.disks.some(({ storage }) => storage === id))
     .flatMap(({ servedBy, server = '' }) => {
-      if (servedBy !== undefined) return world.spec.guests?.[servedBy]?.on ?? [];
+      const provider = servedBy === undefined ? undefined : world.guests.find(servedBy);
+      if (provider !== undefined) return [formatGuestTitle(provider), findNode(provider)];
       return (world.machines.at(server) ?? world.nodes.find(({ address }) => address === server))?.name ?? [];
     });
+  return [findNode(guest), ...storageHosts];
 }

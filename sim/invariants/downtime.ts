@@ -1,10 +1,10 @@
 /** Checks that guests shut down for a node's reboot are not also down during its upgrade. */
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { networkDisruptingPackages } from './nodes.ts';
-import { readGuestPolicy } from './configuration.ts';
+import { readGuestPolicyAt } from './configuration.ts';
 
 export function checkGuestDowntime(history: RunHistory): string | undefined {
-  const { facts, world, config } = history;
+  const { facts, config } = history;
   if (config.drain === 'always') return undefined;
   /** The guests that were shut down and have not started again, by VMID. */
   const down = new Map<number, { readonly node: string; readonly title: string }>();
@@ -12,7 +12,7 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
   for (const { event, index } of facts) {
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node, index)) {
-      const policy = readGuestPolicy(event.vmid, { world, config });
+      const policy = readGuestPolicyAt(event.vmid, index, history);
       if (policy === 'shutdown' && !arrivedDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
     }
     if (event.type === 'apt.started' && event.what === 'upgrade')

@@ -3,7 +3,7 @@ import { getFaultEffect, type WorldEvent } from '../world/events.ts';
 import { defaultKernelByPveMajor, type SimNode } from '../hosts/node.ts';
 import { checkUpdateCommandsRunOnce } from './update-commands.ts';
 import { findFirstViolation, getConfigAt, wasShutDownByOperator, type RunHistory } from './history.ts';
-import { isListedForPatching, isMachineListed, matchesPackagePattern, readGuestPolicy } from './configuration.ts';
+import { isListedForPatching, isMachineListed, matchesPackagePattern, readGuestPolicyAt } from './configuration.ts';
 import { describeCommand } from './disruptions.ts';
 
 export function checkConfigRespected(history: RunHistory): string | undefined {
@@ -121,21 +121,24 @@ function createOwnMoveFilter({ facts, world }: Pick<RunHistory, 'facts' | 'world
   return (vmid) => !byHand.has(vmid) && world.spec.guests?.[vmid]?.ha === undefined;
 }
 
-function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | undefined {
-  const ours = createOwnMoveFilter({ facts, world });
-  return findFirstViolation(facts, 'migration.started', ({ vmid, title }) =>
-    ours(vmid) && readGuestPolicy(vmid, { world, config }) === 'block' ? `${title} was moved although its policy is block` : undefined,
+function checkBlockedGuestsStay(history: RunHistory): string | undefined {
+  const ours = createOwnMoveFilter(history);
+  return findFirstViolation(history.facts, 'migration.started', ({ vmid, title }, index) =>
+    ours(vmid) && readGuestPolicyAt(vmid, index, history) === 'block' ? `${title} was moved although its policy is block` : undefined,
   );
 }
 
 /** A guest may go to a node in `never_migrate_to` only if it has come from there. */
-function checkForbiddenTargets({ facts, world, config }: RunHistory): string | undefined {
+function checkForbiddenTargets(history: RunHistory): string | undefined {
+  const { facts, world } = history;
   const ours = createOwnMoveFilter({ facts, world });
   const createdOn = new Map(
     facts.flatMap(({ event }) => getFaultEffect(event, 'brings-guest') ?? []).map(({ vmid, node }) => [vmid, node]),
   );
-  return findFirstViolation(facts, 'migration.started', ({ vmid, title, to }) =>
-    ours(vmid) && config.never_migrate_to.includes(to) && (createdOn.get(vmid) ?? world.spec.guests?.[vmid]?.on) !== to
+  return findFirstViolation(facts, 'migration.started', ({ vmid, title, to }, index) =>
+    ours(vmid) &&
+    getConfigAt(history, facts[index]?.atMs ?? 0).never_migrate_to.includes(to) &&
+    (createdOn.get(vmid) ?? world.spec.guests?.[vmid]?.on) !== to
       ? `${title} was moved to ${to} although that node is in never_migrate_to`
       : undefined,
   );

@@ -1,5 +1,5 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
-import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import { getConfigAt, wasShutDownByOperator, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import type { WorldEvent } from '../world/events.ts';
@@ -25,7 +25,8 @@ function listStoragesOfMachine(name: string, world: RunHistory['world']): readon
     .map(({ id }) => id);
 }
 
-export function checkStorageStaysAvailable({ facts, journal, world, config }: RunHistory): string | undefined {
+export function checkStorageStaysAvailable(history: RunHistory): string | undefined {
+  const { facts, journal, world } = history;
   const runningSinceMs = new Map(
     world.guests.all.flatMap(({ vmid, spec, template }) => (template || spec.status === 'stopped' ? [] : [[vmid, -Infinity] as const])),
   );
@@ -34,7 +35,7 @@ export function checkStorageStaysAvailable({ facts, journal, world, config }: Ru
       ({ vmid, disks }) =>
         atMs - (runningSinceMs.get(vmid) ?? Infinity) > raceWindowMs &&
         disks.some(({ storage }) => storages.includes(storage)) &&
-        readGuestPolicy(vmid, { world, config }) !== 'leave',
+        readGuestPolicy(vmid, { world, config: getConfigAt(history, atMs) }) !== 'leave',
     );
   // A node that boots while the server is already shutting down starts its guests by itself.
   const bootedAtMs = new Map<string, number>();

@@ -57,7 +57,7 @@ export function createSimOperator(
     }
     const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
     const edit = isBlocked
-      ? (allowForbiddenTargets(ending) ?? dropDeletedGuests(written, context.world))
+      ? (allowForbiddenTargets(ending, context.world) ?? dropDeletedGuests(written, context.world))
       : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
@@ -70,9 +70,18 @@ function findOfferedPlanId(ending: ScenarioEnding): string | undefined {
   return 'advice' in ending ? /resume --accept (plan\/[^\s;]+)/.exec(ending.advice ?? '')?.[1] : undefined;
 }
 
-/** A fault can move an HA guest to a node from which the HA manager may choose a forbidden target. */
-function allowForbiddenTargets(ending: ScenarioEnding): RawConfig | undefined {
-  return 'advice' in ending && ending.advice?.includes(' from never_migrate_to') === true ? { never_migrate_to: [] } : undefined;
+/**
+ * A fault can move an HA guest to a node from which the HA manager may choose a forbidden target. Without such a fault the operator does not
+ * help, so that the seed fails.
+ */
+function allowForbiddenTargets(ending: ScenarioEnding, { log }: World): RawConfig | undefined {
+  const isAdvised = 'advice' in ending && ending.advice?.includes(' from never_migrate_to') === true;
+  const isExplained = log.entries.some(
+    ({ event }) =>
+      (event.type === 'node.down' && event.how !== 'reboot') ||
+      (event.type === 'fault' && ['moves-guest', 'brings-guest', 'puts-into-maintenance'].includes(event.effect?.kind ?? '')),
+  );
+  return isAdvised && isExplained ? { never_migrate_to: [] } : undefined;
 }
 
 /** Removes the policies of guests that no longer exist, or returns `undefined` if there are none. */

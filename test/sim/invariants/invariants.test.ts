@@ -260,10 +260,10 @@ test("excuses an operator's shutdown of a node only until that node is down", ()
 });
 
 test("excuses a restart migration only if an operator's move or HA maintenance caused it", () => {
-  const spec: WorldSpec = { ...threeNodeWorld, guests: { 101: { name: 'pbs', kind: 'lxc', on: 'pve1', ha: {} } } };
+  const spec: WorldSpec = { ...threeNodeWorld, guests: { 101: { name: 'pbs', kind: 'lxc', on: 'pve1', ha: {}, inside: {} } } };
   const guest = { vmid: 101, title: 'ct 101' };
   const interruptOn = (node: string): readonly WorldEvent[] => [
-    { type: 'cut-off', machine: 'ct 101', what: 'backup of tank:vm/105', why: 'restart migration' },
+    { type: 'cut-off', machine: 'ct 101 (pbs)', what: 'backup of tank:vm/105', why: 'restart migration' },
     { type: 'guest.stopped', ...guest, node, cause: 'restart-migration', why: 'restart migration' },
   ];
   const migrate = (from: string, to: string): readonly WorldEvent[] => [

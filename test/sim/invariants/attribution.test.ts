@@ -1,0 +1,293 @@
+/** Each test pairs something that an invariant accepts with the nearest thing that it must still report. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
+import { invariants } from '../../../sim/invariants/index.ts';
+import { findStopsByOperator } from '../../../sim/invariants/operator-stops.ts';
+import type { GuestStopCause } from '../../../sim/guests/stop-causes.ts';
+import type { FaultEffect, WorldCommand, WorldEvent } from '../../../sim/world/events.ts';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import type { GuestSpec, WorldSpec } from '../../../sim/world/spec.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import { createTestWorld } from '../test-world.ts';
+
+type RawConfig = Readonly<Record<string, unknown>>;
+type Entry = WorldEvent | WorldCommand | { readonly journal: RunEvent } | { readonly editedConfig: RawConfig };
+
+/** Builds a history in which the entries happen in this order, one minute apart. */
+function buildHistory(spec: Partial<WorldSpec>, entries: readonly Entry[], config: RawConfig = {}): RunHistory {
+  const { world, clock } = createTestWorld({ ...threeNodeWorld, ...spec });
+  const journal: TimedJournalEvent[] = [];
+  const facts: RunHistory['facts'][number][] = [];
+  const processes = [{ atMs: clock.now(), isStartedByTimer: false, config }];
+  for (const [position, entry] of entries.entries()) {
+    const atMs = clock.now() + (position + 1) * 60_000;
+    if ('journal' in entry) journal.push({ at: facts.length, atMs, wallMs: atMs, by: 'pve1', event: entry.journal });
+    else if ('editedConfig' in entry) processes.push({ atMs, isStartedByTimer: false, config: entry.editedConfig });
+    else if ('action' in entry) world.log.commands.push({ ...entry, at: facts.length, atMs });
+    else {
+      world.log.record(entry);
+      facts.push(...world.log.entries.slice(-1).map((fact) => ({ ...fact, atMs })));
+    }
+  }
+  return {
+    facts,
+    journal,
+    world,
+    processes,
+    config: configSchema.parse(config),
+    holders: new Map(),
+    atStart: { maintenance: [], noout: [] },
+    finished: true,
+    printed: '',
+    endMs: clock.now(),
+    stuck: false,
+    handovers: [],
+    requests: [],
+    admission: { isTimer: false, isConfirmed: false, approvals: [] },
+    onDisk: { by: 'pve1', text: '' },
+  };
+}
+
+const judge = (number: number, history: RunHistory): string | undefined =>
+  invariants.find((invariant) => invariant.number === number)?.findViolation(history);
+
+const fault = (effect: FaultEffect): Entry => ({ type: 'fault', text: '', effect });
+const stops = (vmid: number, node: string, cause: GuestStopCause): Entry => {
+  return { type: 'guest.stopped', vmid, title: `ct ${vmid}`, node, cause, why: cause };
+};
+const migrates = (vmid: number, from: string, to: string): Entry => ({ type: 'migration.started', vmid, title: `ct ${vmid}`, from, to });
+const arrives = (vmid: number, from: string, node: string): Entry => ({ type: 'guest.moved', vmid, title: `ct ${vmid}`, from, node });
+const maintenance = (node: string, on: boolean): Entry => ({ type: 'ha.maintenance', node, on });
+const upgrades = (node: string, guests: readonly number[] = []): Entry => ({ type: 'apt.started', node, what: 'upgrade', guests });
+const beginsTurn = (wave: `before:${string}` | `turn:${string}`): Entry => ({ journal: { type: 'steps.planned', wave, steps: [] } });
+const reboots: Entry = { type: 'node.asked-to-reboot', node: 'pve1', fallback: '6.14.11-4-pve', votesLeft: 2, needed: 2, guests: [] };
+const runBegins: RunEvent = { type: 'run.began', run: 'r', node: 'pve1', bootId: 'b', version: '0', cluster: 'prod', only: [] };
+const restarts: readonly Entry[] = [{ journal: { type: 'run.abandoned', outstanding: [] } }, { journal: runBegins }];
+
+const operatorEmptiesNode = [fault({ kind: 'puts-into-maintenance', node: 'pve1' }), maintenance('pve1', true)];
+const operatorMovesGuest = fault({ kind: 'moves-guest', vmid: 101, node: 'pve2' });
+const operatorStopsNode = fault({ kind: 'shuts-down', node: 'pve1' });
+const runEmpties = (node: string): readonly Entry[] => [{ action: 'maintenance-on', machine: node }, maintenance(node, true)];
+const runMovesGuest: Entry = { action: 'migrate', machine: 'ct 101', vmid: 101, node: 'pve1', wasUp: true, to: 'pve3' };
+const haContainer: GuestSpec = { name: 'files', kind: 'lxc', on: 'pve1', ha: {} };
+
+function isOperatorsStop(entries: readonly Entry[], node = 'pve1'): boolean {
+  const history = buildHistory({ guests: { 101: haContainer } }, [...entries, stops(101, node, 'restart-migration')]);
+  return findStopsByOperator(history).has(history.facts.length - 1);
+}
+
+test("a container that stops after an operator's maintenance has ended is the operator's only until the run acts on it", () => {
+  const ended = [...operatorEmptiesNode, maintenance('pve1', false)];
+  assert.equal(isOperatorsStop(ended), true);
+  assert.equal(isOperatorsStop([...ended, ...runEmpties('pve2')]), true);
+  assert.equal(isOperatorsStop([...ended, runMovesGuest]), false);
+  assert.equal(isOperatorsStop([...ended, ...runEmpties('pve1')]), false);
+  assert.equal(isOperatorsStop([...ended, { type: 'guest.runs', vmid: 101, title: 'ct 101', node: 'pve1', how: 'started' }]), false);
+});
+
+test("an operator's request excuses no move that the run asks for afterwards", () => {
+  assert.equal(isOperatorsStop([runMovesGuest, operatorMovesGuest]), true);
+  assert.equal(isOperatorsStop([operatorMovesGuest, runMovesGuest]), false);
+  assert.equal(isOperatorsStop([operatorMovesGuest, ...runEmpties('pve1')]), false);
+  assert.equal(isOperatorsStop([...operatorEmptiesNode, runMovesGuest]), false);
+  const displaced = [...operatorEmptiesNode, migrates(101, 'pve1', 'pve2'), arrives(101, 'pve1', 'pve2')];
+  assert.equal(isOperatorsStop([...displaced, maintenance('pve1', false)], 'pve2'), true);
+  assert.equal(isOperatorsStop([...displaced, ...runEmpties('pve2')], 'pve2'), false);
+});
+
+test('invariants 7, 23 and 24 blame the run for a stop unless an operator caused it', () => {
+  const spec: Partial<WorldSpec> = {
+    storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
+    guests: { 101: haContainer, 102: { name: 'db', on: 'pve2', storage: 'tank' } },
+  };
+  const judgeStop = (cause: readonly Entry[]): readonly (string | undefined)[] => {
+    const leaving: RunEvent = {
+      type: 'guest.leaving',
+      vmid: 101,
+      title: 'ct 101',
+      kind: 'lxc',
+      from: 'pve1',
+      to: 'pve2',
+      how: 'restart-migration',
+    };
+    const end: Entry = { journal: { type: 'run.finished', patched: [], left: [] } };
+    const history = buildHistory(spec, [
+      { journal: leaving },
+      ...cause,
+      stops(101, 'pve1', 'restart-migration'),
+      beginsTurn('before:pve2'),
+      end,
+    ]);
+    const guest = history.world.guest(101);
+    guest.status = 'stopped';
+    guest.interruptions.push({ atMs: history.facts.at(-1)?.atMs ?? 0, cause: 'restart-migration', why: '' });
+    return [7, 23, 24].map((number) => judge(number, history));
+  };
+  assert.deepEqual(judgeStop([operatorMovesGuest]), [undefined, undefined, undefined]);
+  assert.deepEqual(judgeStop([operatorMovesGuest, runMovesGuest]), [
+    'ct 101 is not running',
+    'vm 102 lost access to storage when ct 101 went down',
+    'ct 101 is down, but the run reported success',
+  ]);
+});
+
+test('invariant 6 allows a second reboot only by an operator, or in a new run that has a reason for it', () => {
+  const boots = (kernel: string): Entry => ({ type: 'node.up', node: 'pve1', bootId: 'b', kernel, fallback: kernel });
+  const installs: Entry = { type: 'package.changed', node: 'pve1', name: 'libc6', to: '2.41-13' };
+  const judgeBetween = (...between: readonly Entry[]) => judge(6, buildHistory({}, [reboots, ...between, reboots]));
+  const current = boots('6.14.11-4-pve');
+  assert.equal(judgeBetween(current, operatorStopsNode), undefined);
+  assert.equal(judgeBetween(current, ...restarts, installs), undefined);
+  assert.equal(judgeBetween(boots('6.8.12-1-pve'), ...restarts), undefined);
+  assert.equal(judgeBetween(current, ...restarts), 'pve1 was rebooted a second time');
+  assert.equal(judgeBetween(current, installs), 'pve1 was rebooted a second time');
+  assert.equal(judgeBetween(current, ...restarts.slice(0, 1), installs), 'pve1 was rebooted a second time');
+});
+
+test('invariant 7 accepts an offline datastore in a guest that hangs only if the report says how to reopen it', () => {
+  const inside = { product: 'pbs', stores: { tank: 'type=offline,message=proxroll r' } } as const;
+  const judgeServer = (hangs: boolean, left: readonly string[]) => {
+    const history = buildHistory({ guests: { 101: { name: 'pbs', on: 'pve1', inside } } }, [
+      { journal: { type: 'run.finished', patched: [], left } },
+    ]);
+    history.world.guest(101).hangs = hangs;
+    return judge(7, history);
+  };
+  const advice = 'on vm 101 (pbs): proxmox-backup-manager datastore update tank --delete maintenance-mode';
+  assert.equal(judgeServer(true, [advice]), undefined);
+  assert.equal(judgeServer(true, []), 'datastores of vm 101 (pbs) are still offline');
+  assert.equal(judgeServer(false, [advice]), 'datastores of vm 101 (pbs) are still offline');
+});
+
+test('invariant 9 ignores the windows only in the run that got --now', () => {
+  const config = { windows: ['mon 04:00-05:00'], time_zone: 'UTC' };
+  const now: Entry = { journal: { ...runBegins, ignoreWindows: true } };
+  assert.equal(judge(9, buildHistory({}, [now, beginsTurn('before:pve1')], config)), undefined);
+  assert.equal(
+    judge(9, buildHistory({}, [now, ...restarts, beginsTurn('before:pve1')], config)),
+    'pve1 was started outside the maintenance windows',
+  );
+});
+
+test('invariant 9 counts the deadline of a run from its own beginning', () => {
+  const judgeStart = (between: readonly Entry[]) =>
+    judge(9, buildHistory({}, [{ journal: runBegins }, ...between, beginsTurn('before:pve1')], { deadlines: { run: 1 } }));
+  assert.equal(judgeStart(restarts), undefined);
+  assert.equal(judgeStart([beginsTurn('turn:nas')]), "pve1 was started 1 min after the run's deadline");
+});
+
+test('invariant 12 expects a report of the outages on the nodes that this run has patched', () => {
+  const patches: Entry = { journal: { type: 'node.done', node: 'pve1', packages: 1, rebooted: false, left: [] } };
+  const fails: Entry = { type: 'node.down', node: 'pve1', how: 'power' };
+  const end: readonly Entry[] = [beginsTurn('before:pve2'), { journal: { type: 'run.finished', patched: [], left: [] } }];
+  assert.equal(judge(12, buildHistory({}, [{ journal: runBegins }, patches, ...restarts, fails, ...end])), undefined);
+  assert.equal(
+    judge(12, buildHistory({}, [{ journal: runBegins }, ...restarts, patches, fails, ...end])),
+    'pve1 is down, but the final report does not mention it',
+  );
+});
+
+test('invariant 11 lets a guest that appeared during the run migrate only to the forbidden node on which it appeared', () => {
+  const judgeMoveTo = (to: string) => {
+    const entries = [fault({ kind: 'brings-guest', vmid: 150, node: 'pve2' }), migrates(150, 'pve1', to)];
+    const history = buildHistory({}, entries, { never_migrate_to: ['pve2', 'pve3'] });
+    return judge(11, history);
+  };
+  assert.equal(judgeMoveTo('pve2'), undefined);
+  assert.equal(judgeMoveTo('pve3'), 'ct 150 was moved to pve3 although that node is in never_migrate_to');
+});
+
+const withPolicy = (policy: string): RawConfig => ({ guests: { default: policy } });
+
+for (const [number, lenient, strict, entries] of [
+  [2, 'shutdown', 'migrate', [stops(102, 'pve2', 'shutdown')]],
+  [4, 'leave', 'migrate', [upgrades('pve2', [102]), { type: 'package.changed', node: 'pve2', name: 'corosync', to: '9' }]],
+  [11, 'migrate', 'block', [migrates(102, 'pve2', 'pve3')]],
+  [
+    18,
+    'restart',
+    'shutdown',
+    [stops(102, 'pve2', 'shutdown'), upgrades('pve2'), { type: 'apt.ended', node: 'pve2', what: 'upgrade', exitCode: 0 }],
+  ],
+  [23, 'leave', 'migrate', [stops(101, 'pve1', 'shutdown')]],
+] as const satisfies readonly (readonly [number, string, string, readonly Entry[]])[])
+  test(`invariant ${number} judges by the guest policy that was in effect`, () => {
+    const spec: Partial<WorldSpec> = {
+      storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
+      guests: { 101: { name: 'nas', on: 'pve1' }, 102: { name: 'db', on: 'pve2', storage: 'tank' } },
+    };
+    const isBroken = (initial: string, all: readonly Entry[]) => judge(number, buildHistory(spec, all, withPolicy(initial))) !== undefined;
+    assert.equal(isBroken(strict, [{ editedConfig: withPolicy(lenient) }, ...entries]), false);
+    assert.equal(isBroken(strict, [...entries, { editedConfig: withPolicy(lenient) }]), true);
+    assert.equal(isBroken(lenient, [{ editedConfig: withPolicy(strict) }, ...entries]), true);
+  });
+
+const nameServer = (name: string, on: string, more: Partial<GuestSpec> = {}): GuestSpec => {
+  return { name, on, kind: 'lxc', inside: { services: ['pihole-FTL.service'] }, ...more };
+};
+const commonOutage = 'the DNS servers ct 101 and ct 102 were out of service at the same time';
+
+test('invariant 14 lets name servers stop together only for the turn of a machine that none of them can do without', () => {
+  const judgeStops = (secondNode: string, policy: string, ...before: readonly Entry[]) => {
+    const guests = { 101: nameServer('dns1', 'pve1'), 102: nameServer('dns2', secondNode) };
+    const entries = [...before, stops(101, 'pve1', 'shutdown'), stops(102, secondNode, 'shutdown')];
+    return judge(14, buildHistory({ guests }, entries, withPolicy(policy)));
+  };
+  assert.equal(judgeStops('pve1', 'shutdown', beginsTurn('before:pve1')), undefined);
+  assert.equal(judgeStops('pve1', 'shutdown', beginsTurn('before:pve2')), commonOutage);
+  assert.equal(judgeStops('pve2', 'shutdown', beginsTurn('before:pve1')), commonOutage);
+  assert.equal(judgeStops('pve1', 'restart', beginsTurn('before:pve1')), commonOutage);
+  assert.equal(judgeStops('pve1', 'restart', operatorStopsNode), undefined);
+});
+
+test('invariant 14 lets a name server be down while the other is patched only if that one has its disks', () => {
+  const judgeUpgrade = (storage: string) => {
+    const spec: Partial<WorldSpec> = {
+      storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
+      guests: { 101: nameServer('dns1', 'pve1'), 102: nameServer('dns2', 'pve2', { storage }) },
+    };
+    const entries = [beginsTurn('turn:ct 101 (dns1)'), stops(102, 'pve2', 'shutdown'), upgrades('ct 101 (dns1)')];
+    return judge(14, buildHistory(spec, entries, withPolicy('shutdown')));
+  };
+  assert.equal(judgeUpgrade('tank'), undefined);
+  assert.equal(judgeUpgrade('local'), commonOutage);
+});
+
+test('invariant 14 never lets the turns of two name servers overlap', () => {
+  const guests = { 101: nameServer('dns1', 'pve1'), 102: nameServer('dns2', 'pve1') };
+  assert.equal(
+    judge(14, buildHistory({ guests }, [beginsTurn('turn:ct 101 (dns1)'), beginsTurn('turn:ct 102 (dns2)')], withPolicy('shutdown'))),
+    'ct 101 (dns1) and ct 102 (dns2) are both DNS servers and were patched at the same time',
+  );
+});
+
+test('invariant 25 blames the run for rebooting a node after its Ceph restarts, but not an operator', () => {
+  const restart: Entry = { type: 'ceph.daemon', node: 'pve1', daemon: 'osd.0', change: 'restarted', wasOutdated: true };
+  assert.equal(judge(25, buildHistory({}, [restart, operatorStopsNode, reboots])), undefined);
+  assert.equal(judge(25, buildHistory({}, [restart, reboots])), 'osd.0 was restarted, and then again by the reboot of pve1');
+});
+
+test('invariant 32 accepts a leftover silence only while the warning about it stands', () => {
+  const leftover = 'silences could not be ended, and are left to expire';
+  const warns = (what: string, more: object = {}): Entry => ({
+    journal: { type: 'warned', subject: 'Alertmanager', what, next: '', ...more },
+  });
+  const isBroken = (...warnings: readonly Entry[]): boolean => {
+    const end: Entry = { journal: { type: 'run.finished', patched: [], left: [] } };
+    const history = buildHistory({ alertmanager: '192.0.2.9:9093' }, [...warnings, end]);
+    history.world.alertmanager?.silences.push({
+      id: '1',
+      matchers: [],
+      createdBy: 'proxroll',
+      comment: 'pve1',
+      startsAtMs: 0,
+      endsAtMs: history.endMs + 60_000,
+    });
+    return judge(32, history) !== undefined;
+  };
+  assert.equal(isBroken(warns(leftover), warns('silences cannot be created')), false);
+  assert.equal(isBroken(warns('silences cannot be created')), true);
+  assert.equal(isBroken(warns(leftover), warns('they have now been ended', { takesBack: leftover })), true);
+});
