@@ -112,6 +112,49 @@ test('engine and stage code polls only in the one wait', () => {
   );
 });
 
+/** Returns true if the wall-clock time, or a constant that holds it, is an operand of a subtraction or a comparison. */
+function computesWithWallClock(text: string): boolean {
+  const names = [...text.matchAll(/\bconst (\w+) = [^;\n(]*clock\.now\(\);/g)].map(([, name]) => `${name ?? ''}\\b`);
+  const operand = `(?:${['[\\w.]*clock\\.now\\(\\)', ...names].join('|')})`;
+  return new RegExp(`(?<![\\w.])${operand}\\s+(?:[-/]|[<>]=?)\\s|\\s(?:-|[<>]=?)\\s+${operand}`).test(text);
+}
+
+test('recognises a computation with the wall clock', () => {
+  assert.equal(computesWithWallClock('return context.runtime.ports.clock.now() - step.startedAtMs;'), true);
+  assert.equal(computesWithWallClock('const nowMs = clock.now();\nreturn untilMs <= nowMs;'), true);
+  assert.equal(computesWithWallClock('const nowMs = clock.now();\nreturn holds.find(() => nowMs) ?? clock.elapsed() - sinceMs;'), false);
+});
+
+/** These files relate the wall clock to dates that do not come from the run's journal. */
+const calendarFiles: readonly string[] = [
+  'src/engine/alertmanager/connection.ts',
+  'src/engine/lifecycle/start-or-resume.ts',
+  'src/stages/certificates/stage.ts',
+  'src/stages/certificates/steps/issue.ts',
+  'src/stages/machines/served-storages.ts',
+  'src/stages/machines/steps/wait-until-idle.ts',
+  'src/stages/pve/migration/replica-sync.ts',
+  'src/stages/unifi/device-ssh.ts',
+  'src/stages/unifi/steps/before-restart.ts',
+];
+
+/** These files still subtract journal times themselves. Nothing may be added to this list. */
+const unconvertedFiles: readonly string[] = [
+  'src/stages/machines/steps/dependent-guests.ts',
+  'src/stages/pve/migration/drain-results.ts',
+  'src/stages/pve/migration/guest-operation.ts',
+  'src/stages/pve/migration/return-status.ts',
+  'src/stages/pve/steps/return-dispatch.ts',
+];
+
+test('engine and stage code leaves ages to measureAge, because the wall clock may jump', () => {
+  const computing = engineAndStages.filter(({ text }) => computesWithWallClock(text)).map(({ path }) => path);
+  assert.deepEqual(
+    computing.filter((path) => ![...calendarFiles, ...unconvertedFiles].includes(path)),
+    [],
+  );
+});
+
 /** These two commands run on the simulated cluster. */
 function mayPlaySimulator(path: string): boolean {
   return path === 'src/cli/commands/rehearse.ts' || path === 'src/cli/commands/demo.ts';

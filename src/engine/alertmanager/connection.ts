@@ -37,12 +37,13 @@ export async function readAlertmanagerFacts(
 ): Promise<QueryResult<AlertmanagerFacts>> {
   try {
     const client = connectToAlertmanager(runtime);
-    const askedAtMs = runtime.ports.clock.now();
     const blockingAlerts =
       names.length === 0 ? [] : listBlockingAlerts(names, await client.listAlerts(), await client.listUnexpiredSilences(), expected);
+    // The start time is by Alertmanager's clock, which may differ from the local one.
+    const answeredAtMs = client.serverTimeMs ?? runtime.ports.clock.now();
     // Alertmanager forgets its alerts when it restarts. Its start time is read after the alerts, so that a restart between the two requests
     // is noticed and an empty alert list is not trusted.
-    return knownValue({ blockingAlerts, uptimeMs: askedAtMs - (await client.readStartTimeMs()) });
+    return knownValue({ blockingAlerts, uptimeMs: answeredAtMs - (await client.readStartTimeMs()) });
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
     return unknownValue(error.message);

@@ -27,9 +27,14 @@ export function formatDevicePowerCycleHint(controller: string): string {
   return `power-cycle the device, or let proxroll restart it over SSH (machines.${controller}.ssh)`;
 }
 
-/** Returns the boot time in seconds since the epoch. */
-export async function readDeviceBootTimeS(host: Host, { ports: { shell, clock } }: Pick<Runtime, 'ports'>): Promise<QueryResult<number>> {
-  return mapQueryResult(await tryQuery({ shell, host }, uptimeQuery), (uptimeS) => clock.now() / 1000 - uptimeS);
+export interface DeviceBoot {
+  /** The boot time in seconds since the epoch, as controllers report it. */
+  readonly startedAtS: number;
+  readonly uptimeS: number;
+}
+
+export async function readDeviceBoot(host: Host, { ports: { shell, clock } }: Pick<Runtime, 'ports'>): Promise<QueryResult<DeviceBoot>> {
+  return mapQueryResult(await tryQuery({ shell, host }, uptimeQuery), (uptimeS) => ({ startedAtS: clock.now() / 1000 - uptimeS, uptimeS }));
 }
 
 /**

@@ -19,7 +19,7 @@ import { readNetworkTopology, getUnifiControllerSession, type NetworkTopology } 
 import { backUpUnifiControllerHandler, waitForIdleNetworkHandler } from './steps/before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError } from './steps/device-access.ts';
 import { restartUnifiDeviceHandler } from './steps/restart.ts';
-import { getDeviceSshHost, readDeviceBootTimeS, formatDevicePowerCycleHint } from './device-ssh.ts';
+import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint } from './device-ssh.ts';
 
 const name = 'unifi';
 const steps = { backup: backUpUnifiControllerHandler, calm: waitForIdleNetworkHandler, restart: restartUnifiDeviceHandler };
@@ -117,7 +117,7 @@ async function findSshRestartBlocker(
   if (device.kind !== 'access point')
     return { why, lift: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
   if (host === undefined) return { why, lift: formatDevicePowerCycleHint(controller) };
-  const started = await readDeviceBootTimeS(host, runtime);
+  const started = await readDeviceBoot(host, runtime);
   return started.known
     ? undefined
     : { why: `${why}, and the SSH login failed: ${started.why}`, lift: 'power-cycle the device, or remove it from the configuration' };

@@ -178,7 +178,7 @@ const broadcastWaitMs = 30_000;
 
 function isBroadcastWaitOver({ id }: WaitForNodeRecoveryStep, context: RunContext): boolean {
   const step = context.state().steps.get(id);
-  return step?.status !== 'in-flight' || context.runtime.ports.clock.now() - step.startedAtMs >= broadcastWaitMs;
+  return step?.status !== 'in-flight' || getStepElapsedMs({ id }, context) >= broadcastWaitMs;
 }
 
 declare module '../../../engine/per-run-state.ts' {

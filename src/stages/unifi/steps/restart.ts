@@ -2,7 +2,7 @@
  * Restarts a device or installs its firmware. The controller accepts a command even if the device ignores it, so only a new boot time
  * proves the restart.
  */
-import { getDeviceSshHost, readDeviceBootTimeS, formatDevicePowerCycleHint, restartDeviceOverSsh } from '../device-ssh.ts';
+import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint, restartDeviceOverSsh, type DeviceBoot } from '../device-ssh.ts';
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import { listDownstreamDevices, isSameFirmwareVersion, type NetworkDevice } from '../../../model/network/network-device.ts';
@@ -11,7 +11,7 @@ import { unknownValue } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Host } from '../../../ports/shell.ts';
 import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import { getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
@@ -89,7 +89,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     const before = memo as unknown as StateBeforeRestart;
     const { begun, accepted } = getSentCommands(context);
     // SSH is the fallback if the controller cannot reach the device, or if the device ignored the controller's command.
-    if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
+    if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, context);
     if (!begun.has(step.id)) {
       // This run was resumed, and proxroll may have sent the command just before it was interrupted.
       const { device } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
@@ -169,12 +169,12 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
 };
 
 /** Restarts the device over SSH, unless its boot time shows that it has restarted in the meantime. */
-async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
+async function restartOverSsh(step: MachineStep, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
   const { device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
   try {
-    const { host, startedAtS } = await connectOverSsh(step, device, context);
-    if (tried.has(step.id) || startedAtS > before.startedAtS + bootTimeToleranceS) return;
+    const { host, uptimeS } = await connectOverSsh(step, device, context);
+    if (tried.has(step.id) || uptimeS * 1000 <= getStepElapsedMs(step, context)) return;
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     tried.add(step.id);
     accepted.set(step.id, device.seenAtS ?? 0);
@@ -192,10 +192,10 @@ async function connectOverSsh(
   step: MachineStep,
   device: NetworkDevice,
   { runtime }: RunContext,
-): Promise<{ readonly host: Host; readonly startedAtS: number }> {
+): Promise<DeviceBoot & { readonly host: Host }> {
   const host = getDeviceSshHost(step.device?.controller ?? '', device, runtime);
-  const started = host === undefined ? unknownValue('the SSH credentials cannot be read') : await readDeviceBootTimeS(host, runtime);
-  if (host !== undefined && started.known) return { host, startedAtS: started.value };
+  const started = host === undefined ? unknownValue('the SSH credentials cannot be read') : await readDeviceBoot(host, runtime);
+  if (host !== undefined && started.known) return { host, ...started.value };
   const seen = `the device does not respond to ${step.device?.controller ?? 'its controller'}, and the SSH login failed: ${started.known ? '' : started.why}`;
   throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'power-cycle the device' });
 }
