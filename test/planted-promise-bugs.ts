@@ -226,4 +226,17 @@ do: [{ when: start, alertmanager: receives, alert: DiskFailing, instance: 'pve3:
     scenario: `${oneNodeDue}nodes: { pve2: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }, { name: pve-manager, from: 9.0.10, to: 10.0.1 }] } }`,
     ports: withHiddenPackage('pve-manager'),
   },
+  {
+    invariant: 44,
+    bug: 'a snapshot that has failed is taken to have left nothing',
+    scenario: `world: three-nodes
+due: []
+guests: { 120: { kind: lxc, name: mail, on: pve3, inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }] } } }
+config: { guests: { patch: { 120: { name: mail, snapshot: true } } } }
+do: [{ when: start, guest: 120, fails-next: snapshot }]`,
+    ports: (real) =>
+      withRewrittenOutput(real, ({ argv }, { stdout }) =>
+        argv.includes('listsnapshot') ? stdout.replace(/^.*proxroll-.*\n/m, '') : stdout,
+      ),
+  },
 ];

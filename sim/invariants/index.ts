@@ -40,6 +40,7 @@ import { checkStoppedGuestsPlanned } from './approved-plan.ts';
 import { checkBlockingAlertsRespected } from './alerts.ts';
 import { checkDnsStaysAvailable } from './dns.ts';
 import { checkProtectionsKept, checkReleaseKept } from './protections.ts';
+import { checkSnapshotLeftoversReported } from './snapshots.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -92,6 +93,7 @@ export const invariants: readonly Invariant[] = [
   { number: 41, name: 'local disks are copied only if the policy allows it', findViolation: checkDisksCopiedOnlyIfAllowed },
   { number: 42, name: 'foreign locks, host keys, repositories and package holds are left alone', findViolation: checkProtectionsKept },
   { number: 43, name: 'no release is upgraded and no part of Proxmox VE is removed', findViolation: checkReleaseKept },
+  { number: 44, name: 'no snapshot of the run and no lock of one is left unreported', findViolation: checkSnapshotLeftoversReported },
 ];
 
 /** Returns one line for each invariant that was broken. */

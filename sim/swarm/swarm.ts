@@ -14,6 +14,7 @@ import type { SeededRandom, RandomStream } from '../runtime/random.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../runtime/shell.ts';
 import { drawEventFaults, eventFaultsSchema, formatEventFaults, type EventFaults } from './event-faults.ts';
 import { allFaultKinds, basicFaultKinds, independentFaultKinds, injectRandomFault, pickDurationMs } from './fault-draws.ts';
+import { snapshotLocks } from '../guests/guest.ts';
 
 export interface FaultSwarm extends OperatorHabits {
   readonly kinds: readonly string[];
@@ -23,6 +24,8 @@ export interface FaultSwarm extends OperatorHabits {
   readonly callChance: number;
   /** The agent is down for this long, once, shortly after a guest with a snapshot has started its upgrade. */
   readonly absenceMs?: number;
+  /** If true, some of the first snapshots, deletions and rollbacks fail halfway. */
+  readonly snapshotsFail?: boolean;
   /** Faults that follow events of the run instead of arriving at random times. */
   readonly after?: EventFaults;
   /** If true, the operator leaves a run that waits for the next window to the timer. */
@@ -45,6 +48,7 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   const edits = editing.chance(0.1) ? editing.pick(pauseEdits) : undefined;
   return {
     ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
+    ...(random.stream('swarm snapshots fail').chance(0.3) ? { snapshotsFail: true } : {}),
     kinds: [...first, ...later].sort(),
     everyMs: isCalm ? 1_800_000 : stream.pick([45_000, 120_000, 480_000]),
     callChance: isCalm ? 0 : stream.pick([0, 0, 0.002, 0.02]),
@@ -58,9 +62,9 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   };
 }
 
-export function formatFaultSwarm({ kinds: names, everyMs, callChance, absenceMs, after = {} }: FaultSwarm): string {
+export function formatFaultSwarm({ kinds: names, everyMs, callChance, absenceMs, snapshotsFail, after = {} }: FaultSwarm): string {
   const absence = absenceMs === undefined ? '' : `; away for ${absenceMs / 3_600_000} h after a snapshot`;
-  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}${formatEventFaults(after)}`;
+  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}${snapshotsFail === true ? '; snapshots fail' : ''}${formatEventFaults(after)}`;
 }
 
 /** Parses the `chance` key of a scenario file. */
@@ -70,6 +74,7 @@ export const faultSwarmSchema = z
     every: timeSpanSchema,
     'calls-fail': z.number().min(0).max(1).default(0),
     absence: timeSpanSchema.optional(),
+    'snapshots-fail': z.boolean().optional(),
     after: eventFaultsSchema.optional(),
     timer: z.boolean().optional(),
     'starts-over': z.boolean().optional(),
@@ -81,6 +86,7 @@ export const faultSwarmSchema = z
     kinds: fields.kinds,
     everyMs: fields.every,
     callChance: fields['calls-fail'],
+    ...omitUndefined({ snapshotsFail: fields['snapshots-fail'] }),
     ...omitUndefined({ absenceMs: fields.absence, after: fields.after, timer: fields.timer, startsOver: fields['starts-over'] }),
     ...omitUndefined({ acceptsPlans: fields['accepts-plans'], resumesNow: fields['resumes-now'], edits: fields.edits }),
   }));
@@ -91,6 +97,7 @@ export function serializeFaultSwarm(swarm: FaultSwarm): z.input<typeof faultSwar
     kinds: [...names],
     every: `${everyMs}ms`,
     'calls-fail': callChance,
+    ...omitUndefined({ 'snapshots-fail': swarm.snapshotsFail }),
     ...(absenceMs === undefined ? {} : { absence: `${absenceMs}ms` }),
     ...omitUndefined({ after, timer, 'starts-over': startsOver, 'accepts-plans': acceptsPlans, 'resumes-now': resumesNow, edits }),
   };
@@ -119,6 +126,7 @@ export function startFaultSwarm(
     });
   };
   next();
+  if (swarm.snapshotsFail === true) makeSnapshotOperationsFail(context);
   // Commands that change something fail ten times as often, because a failure there is more dangerous.
   const shouldFail = ({ commands }: ShellCall): boolean =>
     !isOver() && calls.chance(Math.min(0.5, swarm.callChance * (commands.some(({ effect }) => effect === 'changes') ? 10 : 1)));
@@ -126,6 +134,14 @@ export function startFaultSwarm(
     before: (call) => (shouldFail(call) ? drawVerdictBeforeCall(context, call, calls) : undefined),
     after: (call) => (shouldFail(call) ? drawVerdictAfterCall(context, call, calls) : undefined),
   };
+}
+
+/** A rollback fails only once, because a guest whose rollback keeps failing rightly stays down until an administrator repairs it. */
+function makeSnapshotOperationsFail({ world }: FaultContext): void {
+  const stream = world.random.stream('snapshot failures');
+  for (const guest of world.guests.all)
+    for (const lock of snapshotLocks.filter(() => stream.chance(0.4)))
+      guest.failingSnapshotOperations.set(lock, lock === 'rollback' ? 1 : 1 + stream.int(2));
 }
 
 function drawVerdictBeforeCall(context: FaultContext, call: ShellCall, stream: RandomStream): ShellHookVerdict {
@@ -169,7 +185,8 @@ export function healAllFaults({ world, agent }: FaultContext): void {
     if (node.power === 'off') world.nodeCameUp(node.name);
   }
   for (const guest of world.guests.all) {
-    if (guest.lock === 'snapshot') guest.lock = undefined;
+    if (guest.lock === 'snapshot' && guest.lockedForSnapshot === undefined) guest.lock = undefined;
+    guest.failingSnapshotOperations.clear();
     guest.refusal = undefined;
   }
 }

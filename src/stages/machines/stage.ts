@@ -20,6 +20,7 @@ import { shutDownDependentGuestsHandler, startDependentGuestsHandler } from './s
 import { waitForIdleStorageServerHandler } from './steps/wait-until-idle.ts';
 import { bringStorageServerOnlineHandler, takeStorageServerOfflineHandler, wrapStepWithStorageServerOffline } from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
+import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
 
 const name = 'machines';
 const common = createOsPatchingHandlers(storageServerHealthChecks);
@@ -122,8 +123,8 @@ export const machinePatchingStage: MachinePatchStage = {
       stopsGuests: mayShutDownGuests(guestsWithDisks, config),
     };
   }),
-  undo: (step, failure, context) => {
-    const undo = planGuestRollback(step, failure, context, steps);
+  undo: async (step, failure, context) => {
+    const undo = (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps);
     // The snapshot was taken while the server was offline, so the server has to be brought online again after a rollback.
     const startIndex = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
     if (undo === undefined || startIndex === -1) return undo;

@@ -22,7 +22,7 @@ const cases: readonly (readonly [title: string, facts: Partial<SnapshotLeftoverF
   [
     'also starts a guest that the lock has kept down',
     { lock: 'snapshot', unfinished: halfMade, isStopped: true },
-    { kind: 'repairable', repair: 'remove-and-start', ownLock: 'snapshot' },
+    { kind: 'repairable', repair: 'start-and-remove', ownLock: 'snapshot' },
   ],
   [
     'removes a half-made snapshot of a guest that somebody has unlocked',

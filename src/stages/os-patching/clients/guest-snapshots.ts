@@ -83,7 +83,8 @@ export const snapshotRepairScripts = {
   unlock: '"$1" unlock "$2"',
   remove: '"$1" delsnapshot "$2" "$3" --force',
   'unlock-and-remove': '"$1" unlock "$2" && "$1" delsnapshot "$2" "$3" --force',
-  'remove-and-start': '"$1" unlock "$2" && "$1" delsnapshot "$2" "$3" --force && "$1" start "$2"',
+  // The start comes first, so that a deletion that fails does not keep the guest down.
+  'start-and-remove': '"$1" unlock "$2" && "$1" start "$2" && "$1" delsnapshot "$2" "$3" --force',
   'roll-back': '"$1" unlock "$2" && "$1" rollback "$2" "$3"',
 } as const;
 

@@ -34,7 +34,7 @@ export function decideSnapshotLeftovers(facts: SnapshotLeftoverFacts): SnapshotL
   if (lock === undefined) return operation === 'create' ? { kind: 'repairable', repair: 'remove' } : { kind: 'manual' };
   if (!isLockOfSnapshot(facts)) return { kind: 'manual' };
   // The lock has kept the guest from starting with its node.
-  if (isStopped) return { kind: 'repairable', repair: 'remove-and-start', ownLock: lock };
+  if (isStopped) return { kind: 'repairable', repair: 'start-and-remove', ownLock: lock };
   return { kind: 'repairable', repair: operation === 'create' ? 'unlock-and-remove' : 'unlock', ownLock: lock };
 }
 
