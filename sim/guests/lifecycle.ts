@@ -11,9 +11,15 @@ import { guestStopDescriptions } from './stop-causes.ts';
 
 interface GuestWorld extends SimHosts {
   readonly storages: SimStorages;
+  readonly machines: { at(address: string): SimNode | undefined };
   readonly tasks: SimTasks;
   readonly pmxcfs: { touchGuests(): void };
   readonly ha: { scheduleRound(): void };
+}
+
+function canActivateStorage({ storages, machines }: GuestWorld, id: string, node: SimNode): boolean {
+  const server = machines.at(storages.all.find((storage) => storage.id === id)?.server ?? '');
+  return storages.availableOn(id, node) && server?.power !== 'off';
 }
 
 /** The result of a task: `OK` or an error message. */
@@ -68,7 +74,7 @@ export class SimGuests {
       world.timers.after(world.around('guests', guest.startMs ?? world.latencies.guestStartMs), () => {
         if (task.status !== undefined) return resolve(task.status);
         // A guest whose disk is unavailable fails to start. That pve-guests does not retry is an assumption.
-        const lacksDisk = guest.disks.some(({ key, storage }) => !key.startsWith('unused') && !world.storages.availableOn(storage, node));
+        const lacksDisk = guest.disks.some(({ key, storage }) => !key.startsWith('unused') && !canActivateStorage(world, storage, node));
         // On a node that is shutting down, systemd refuses to start a VM's scope or a container's service.
         const refused =
           !node.alive ||

@@ -84,16 +84,6 @@ export function getStepCausingEvent(event: WorldEvent): string | undefined {
 
 const fileServer = 'smbd.service';
 
-/** No program can run a guest while the machine that stores its disks is down. */
-function isReportedAsWithoutStorage({ title, disks }: SimGuest, world: RunHistory['world'], reported: readonly string[]): boolean {
-  const isServerDown = world.storages.all.some(
-    ({ id, servedBy, server = '' }) =>
-      disks.some(({ storage }) => storage === id) &&
-      (servedBy === undefined ? (world.machines.at(server)?.power ?? 'up') !== 'up' : world.guests.find(servedBy)?.up === false),
-  );
-  return isServerDown && reported.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
-}
-
 export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
@@ -133,7 +123,6 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
-      !isReportedAsWithoutStorage(guest, world, reported) &&
       !isReportedAsUnstartable(guest, world, journal),
   );
   return silent === undefined ? undefined : `${silent.title} is not running`;
@@ -196,8 +185,8 @@ function listClosedDatastores({ serving }: SimNode): readonly string[] {
 }
 
 /**
- * A datastore in a stopped guest cannot be reopened, so the final report must explain how to do it by hand. Whether the guest
- * should be running is checked separately.
+ * A datastore in a guest that is stopped, or whose kernel hangs, cannot be reopened, so the final report must explain how to do it by
+ * hand. Whether the guest should be running is checked separately.
  */
 function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, reported: readonly string[]): boolean {
   const isDown = guests.all.some(({ inside, up, hangs }) => inside?.name === name && (!up || hangs));

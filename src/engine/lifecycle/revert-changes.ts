@@ -1,5 +1,5 @@
 /** Reverts temporary changes when a run pauses or ends early. */
-import { formatUnrevertedChange, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import { formatUnrevertedChange, isAwaitingOfflineServer, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
@@ -32,6 +32,7 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
       if (pause instanceof PauseError) await recordRevertPrecondition(step, pause, context);
+      if (pause instanceof PauseError) await releaseGuestsOfOfflineServer(step, context);
       const remaining = context
         .state()
         .loans.filter(
@@ -49,6 +50,14 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       });
     }
   }
+}
+
+/** Lets the following steps start the guests that were waiting for this one. Proxmox VE refuses if their storage is really gone. */
+async function releaseGuestsOfOfflineServer({ id }: Step, context: RunContext): Promise<void> {
+  const { loans: changes } = context.state();
+  const offline = changes.find((change) => change.kind === 'closed' && change.back.id === id);
+  if (offline?.kind === 'closed' && changes.some((change) => isAwaitingOfflineServer(change, [offline])))
+    await context.record({ type: 'loan.taken', loan: { ...offline, hasFailedToOpen: true } });
 }
 
 /** The run prints the command that ends HA maintenance, which would do exactly what the disruption gate has just refused. */

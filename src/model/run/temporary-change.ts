@@ -104,15 +104,25 @@ export type TemporaryChange =
       readonly text: string;
       readonly byHand: string;
       readonly back: MachineStep;
+      /** True if `back` has failed while guests were waiting for it. */
+      readonly hasFailedToOpen?: true;
     });
 
 export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
   return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
 }
 
-/** Returns true for a guest that cannot start yet, because the server that stores its disks has not been brought back online. */
-export function isAwaitingOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
+/** Returns true for a guest that was shut down for a server that has not been brought back online. */
+export function isStoppedForOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
   return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.sake);
+}
+
+/** Such a guest waits only for one attempt to bring the server online, because its disks may be served by a service that still runs. */
+export function isAwaitingOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
+  return isStoppedForOfflineServer(
+    change,
+    changes.filter((other) => other.kind === 'closed' && other.hasFailedToOpen !== true),
+  );
 }
 
 export function isLrmBlocked(node: string, changes: readonly TemporaryChange[]): boolean {

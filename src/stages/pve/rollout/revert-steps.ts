@@ -1,7 +1,7 @@
 /** Plans the steps that revert the run's temporary changes when the normal steps do not, for example when a run pauses or is cancelled. */
 import {
-  isAwaitingOfflineServer,
   isChangeForNonNodeMachine,
+  isStoppedForOfflineServer,
   type TemporaryGuestChange,
   type TemporaryChange,
 } from '../../../model/run/temporary-change.ts';
@@ -172,7 +172,7 @@ function buildRevertStepId(node: string, kind: StepKind | 'start-guests'): strin
 /** Plans the steps that revert the given temporary changes. Guests return after their node has left HA maintenance, and start after the server that stores their disks is back online. */
 export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
-  const awaitingServer = loans.filter((change) => isAwaitingOfflineServer(change, loans));
+  const awaitingServer = loans.filter((change) => isStoppedForOfflineServer(change, loans));
   const nodes = (kind: TemporaryChange['kind'], among = loans.filter((change) => !awaitingServer.includes(change))) => [
     ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
