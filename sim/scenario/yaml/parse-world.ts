@@ -124,6 +124,7 @@ const workSchema = z.strictObject({
 });
 const osSchema = nodeSchema
   .pick({
+    address: true,
     pending: true,
     held: true,
     installed: true,
