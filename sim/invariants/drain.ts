@@ -2,8 +2,8 @@
 import { getFaultEffect } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 import { isGuestArrival } from './guests.ts';
-import { type NodeHandover, type RunHistory } from './history.ts';
-import { readGuestPolicy } from './configuration.ts';
+import { getConfigAt, type NodeHandover, type RunHistory } from './history.ts';
+import { readGuestPolicy, readGuestPolicyAt } from './configuration.ts';
 
 /** A run cannot notice a change that happens this shortly before its report. */
 const raceWindowMs = 15_000;
@@ -28,9 +28,11 @@ export function checkDrainedNodeSafe(history: RunHistory): string | undefined {
     .find((violation) => violation !== undefined);
 }
 
-function findUnsafeHandover(handover: NodeHandover, { facts, journal, world, config }: RunHistory): string | undefined {
+function findUnsafeHandover(handover: NodeHandover, history: RunHistory): string | undefined {
+  const { facts, journal, world } = history;
   const { node, journalLength, vmids, keepsQuorumWithoutNode, lacksNoout } = handover;
   const { at = 0, atMs = 0 } = journal[journalLength] ?? {};
+  const config = getConfigAt(history, atMs);
   const recent = facts.slice(0, at).flatMap((fact) => (atMs - fact.atMs <= raceWindowMs ? [fact.event] : []));
   const running = vmids.filter(
     (vmid) => readGuestPolicy(vmid, { world, config }) !== 'leave' && !recent.some((event) => isGuestArrival(event, vmid, node)),
@@ -52,10 +54,8 @@ function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHan
 }
 
 /** The node must stay safe for as long as it is drained. Its boot may start only guests with "Start at boot" that the drain has announced. */
-function findLapse(
-  { node, journalLength, endRequestedAt }: NodeHandover,
-  { facts, journal, world, config }: RunHistory,
-): string | undefined {
+function findLapse({ node, journalLength, endRequestedAt }: NodeHandover, history: RunHistory): string | undefined {
+  const { facts, journal, world } = history;
   const pause = journal.slice(journalLength).find(({ event }) => event.type === 'run.paused')?.event;
   const announced = pause?.type === 'run.paused' ? (/set to start whenever[^;]*/.exec(pause.seen)?.[0] ?? '') : '';
   const isAnnounced = (title: string): boolean => announced.includes(title) || / more$/.test(announced);
@@ -71,7 +71,7 @@ function findLapse(
     if (event.type === 'ceph.noout' && event.host === node && !event.on) return `noout was unset while ${node} was drained`;
     if (event.type !== 'guest.runs' || event.node !== node || placedByOperator.has(event.vmid)) continue;
     const guest = world.guests.find(event.vmid);
-    if ((hasBooted && guest?.onBoot === true && isAnnounced(event.title)) || readGuestPolicy(event.vmid, { world, config }) === 'leave')
+    if ((hasBooted && guest?.onBoot === true && isAnnounced(event.title)) || readGuestPolicyAt(event.vmid, index, history) === 'leave')
       continue;
     return `${event.title} ran on ${node} while it was drained`;
   }

@@ -114,6 +114,7 @@ test('invariants 7, 23 and 24 blame the run for a stop unless an operator caused
     };
     const end: Entry = { journal: { type: 'run.finished', patched: [], left: [] } };
     const history = buildHistory(spec, [
+      { journal: runBegins },
       { journal: leaving },
       ...cause,
       stops(101, 'pve1', 'restart-migration'),
