@@ -36,3 +36,14 @@ test('random names have the length asked for and differ', () => {
   assert.match(random.hex(8), /^[0-9a-f]{16}$/);
   assert.notEqual(random.hex(8), random.hex(8));
 });
+
+test("reads the kernel's boot id and an uptime that advances", { skip: process.platform !== 'linux' }, async () => {
+  const system = createSystemClock();
+  const before = system.uptime?.();
+  await system.sleep(50);
+  const after = system.uptime?.();
+  assert.ok(before !== undefined && after !== undefined);
+  assert.match(before.bootId, /^[0-9a-f-]{36}$/);
+  assert.equal(after.bootId, before.bootId);
+  assert.ok(after.uptimeMs > before.uptimeMs);
+});
