@@ -90,6 +90,7 @@ export const plantedPromiseBugs: readonly PlantedBug[] = [
     invariant: 14,
     bug: 'a DNS server is shut down while a drain has stopped the other one',
     scenario: `${oneNodeDue}guests: { 110: { name: dns1, on: pve2, ${dnsServer} }, 111: { name: dns2, on: pve3, ${dnsServer} } }
+nodes: { pve1: { files: { /etc/resolv.conf: "nameserver 10.98.0.110\\nnameserver 10.98.0.111\\n" } } }
 config: { guests: { by_vmid: { 110: shutdown, 111: shutdown } } }`,
     ports: withStrayCommand({ before: /systemctl reboot/, on: 'pve3', argv: ['pct', 'shutdown', '111'] }),
   },

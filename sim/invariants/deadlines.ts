@@ -7,7 +7,7 @@ import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step
 import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
-import { getConfigAt, type RunHistory } from './history.ts';
+import { getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
 import { findDisruptionOutsideWindows, isWindowClosed } from './windows.ts';
 
 /** A step checks its deadline only between polls, and each query of the last poll can run into its own timeout. */
@@ -17,7 +17,8 @@ const slackMs = 15 * 60_000;
 const maxResyncMs = 6 * 3_600_000;
 
 export function checkDeadlinesMet(history: RunHistory): string | undefined {
-  return findOverlongStep(history) ?? findLateStart(history) ?? findDisruptionOutsideWindows(history);
+  const lateStarts = splitIntoRuns(history.journal).flatMap((run) => findLateStart(run, history) ?? []);
+  return findOverlongStep(history) ?? lateStarts[0] ?? findDisruptionOutsideWindows(history);
 }
 
 /** Returns the extra time that a step may wait for the guests' startup delays and for the recovery of storage. */
@@ -90,6 +91,12 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
         if (what !== undefined) return what;
         break;
       }
+      // The "after" hooks of a turn run once its last step has ended or failed, and have a timeout of their own.
+      case 'hook.started': {
+        const what = event.phase === 'after' ? closeSteps(({ node }) => node === event.subject.turn, atMs) : undefined;
+        if (what !== undefined) return what;
+        break;
+      }
       case 'run.paused': {
         const what = [...open.keys()].map((step) => findLateness(step, atMs)).find((text) => text !== undefined);
         if (what !== undefined) return what;
@@ -120,9 +127,8 @@ function isRevertedBy(step: Step, back: Step): boolean {
   return back.kind === 'return' && vmid !== undefined && back.vmids?.includes(vmid) === true;
 }
 
-function findLateStart(history: RunHistory): string | undefined {
-  const { journal } = history;
-  const began = journal.find(({ event }) => event.type === 'run.began');
+function findLateStart(journal: RunHistory['journal'], history: RunHistory): string | undefined {
+  const [began] = journal;
   // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
   if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
   let beganMs = began?.atMs ?? 0;

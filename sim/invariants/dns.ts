@@ -10,7 +10,26 @@ import { findStopsByOperator } from './operator-stops.ts';
 export function checkDnsStaysAvailable(history: RunHistory): string | undefined {
   const servers = history.world.guests.all.filter(({ spec }) => listServicePorts({ services: spec.inside?.services ?? [] }).includes(53));
   const running = servers.filter(({ spec }) => spec.status !== 'stopped');
-  return findOverlappingTurns(servers, history) ?? (running.length < 2 ? undefined : findCommonOutage(running, history));
+  const nameServers = running.filter((guest) => isNameServerOfNodes(guest, history));
+  // A drain enters no guest, so it knows only the name servers in `resolv.conf`. Any other DNS server is known once it is patched.
+  const isPatchingMachine = (index: number): boolean =>
+    listMachinesInTurn(index, history).some((machine) => history.world.findNode(machine) === undefined);
+  return (
+    findOverlappingTurns(servers, history) ??
+    findCommonOutage(nameServers, () => true, history) ??
+    findCommonOutage(running, isPatchingMachine, history)
+  );
+}
+
+function isNameServerOfNodes({ inside }: SimGuest, { world, onDisk }: RunHistory): boolean {
+  const lines = world.node(onDisk.by).files.get('/etc/resolv.conf')?.split('\n') ?? [];
+  return inside !== undefined && lines.includes(`nameserver ${inside.address}`);
+}
+
+function listMachinesInTurn(index: number, { journal }: RunHistory): readonly string[] {
+  const inTurn = new Set<string>();
+  for (const entry of journal.filter(({ at }) => at <= index)) trackTurns(inTurn, entry);
+  return [...inTurn];
 }
 
 function findOverlappingTurns(servers: readonly SimGuest[], { journal }: RunHistory): string | undefined {
@@ -32,7 +51,8 @@ function trackTurns(inTurn: Set<string>, { event }: TimedJournalEvent): void {
   if (machine !== undefined) inTurn.add(machine);
 }
 
-function findCommonOutage(servers: readonly SimGuest[], history: RunHistory): string | undefined {
+function findCommonOutage(servers: readonly SimGuest[], appliesAt: (index: number) => boolean, history: RunHistory): string | undefined {
+  if (servers.length < 2) return undefined;
   const { facts, world } = history;
   const stopped = new Set<number>();
   // An upgrade restarts services, so a server does not count as available during one.
@@ -48,7 +68,7 @@ function findCommonOutage(servers: readonly SimGuest[], history: RunHistory): st
       upgrading.delete(world.guests.find(event.vmid)?.inside?.name ?? '');
       if (!stopsByOperator.has(index) && isOrderlyStop(event) && !wasShutDownByOperator(facts, event.node, index)) stopped.add(event.vmid);
     }
-    if (!wereAllOut && servers.every(isOut) && !mustStopTogether(servers, index, history))
+    if (!wereAllOut && servers.every(isOut) && appliesAt(index) && !mustStopTogether(servers, index, history))
       return `the DNS servers ${servers.map(({ title }) => title).join(' and ')} were out of service at the same time`;
   }
   return undefined;
@@ -60,13 +80,11 @@ function isOrderlyStop({ cause }: Extract<WorldEvent, { type: 'guest.stopped' }>
 
 /** Returns whether the run is working on a machine that every server either is, or depends on with a policy that forbids it to move. */
 function mustStopTogether(servers: readonly SimGuest[], index: number, history: RunHistory): boolean {
-  const inTurn = new Set<string>();
-  for (const entry of history.journal.filter(({ at }) => at <= index)) trackTurns(inTurn, entry);
   const mustStopFor = (machine: string, guest: SimGuest): boolean =>
     formatGuestTitle(guest) === machine ||
     (['shutdown', 'leave'].includes(readGuestPolicyAt(guest.vmid, index, history)) &&
       listRequiredMachines(guest, index, history).includes(machine));
-  return [...inTurn].some((machine) => servers.every((guest) => mustStopFor(machine, guest)));
+  return listMachinesInTurn(index, history).some((machine) => servers.every((guest) => mustStopFor(machine, guest)));
 }
 
 /** Lists the guest's node, and the machines whose restart takes its disks away. */

@@ -195,9 +195,12 @@ function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World,
   );
 }
 
-/** Returns the leftovers that the final report lists. */
+/** Returns the leftovers that the final report lists, or the report of an earlier run that was cancelled. */
 function listReportedLeftovers(journal: RunHistory['journal']): string[] {
-  return journal.flatMap(({ event }) => (event.type === 'run.finished' || event.type === 'node.done' ? event.left : []));
+  return journal.flatMap(({ event }) => {
+    if (event.type === 'run.abandoned') return event.outstanding;
+    return event.type === 'run.finished' || event.type === 'node.done' ? event.left : [];
+  });
 }
 
 function getReportedName(loan: TemporaryChange): string {

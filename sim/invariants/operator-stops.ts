@@ -12,7 +12,7 @@ export function findStopsByOperator({ facts, journal, world }: Pick<RunHistory, 
   /** The node to which each guest is due to move because of an operator. */
   const targets = new Map<number, string>();
   const inMaintenance = new Set<string>();
-  /** The node that an operator's maintenance has asked each guest to leave. A slow container may stop after that maintenance has ended. */
+  /** The node that an operator has asked each guest to leave. A slow container may stop after the maintenance or migration has ended. */
   const leaving = new Map<number, string>();
   /** The index at which an operator last caused each guest to be asked to move. */
   const requestedAt = new Map<number, number>();
@@ -56,6 +56,7 @@ export function findStopsByOperator({ facts, journal, world }: Pick<RunHistory, 
     }
     if (event.type === 'migration.started' && targets.get(event.vmid) !== event.to) targets.delete(event.vmid);
     if (event.type === 'migration.started' && isDisplaced(event.vmid, event.from)) targets.set(event.vmid, event.from);
+    if (event.type === 'migration.failed' && targets.has(event.vmid)) leaving.set(event.vmid, locations.get(event.vmid) ?? '');
     if (event.type === 'migration.failed' || (event.type === 'guest.moved' && targets.get(event.vmid) === event.node))
       targets.delete(event.vmid);
     if (event.type !== 'guest.stopped') continue;
