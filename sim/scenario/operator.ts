@@ -70,6 +70,8 @@ function findOfferedPlanId(ending: ScenarioEnding): string | undefined {
   return 'advice' in ending ? /resume --accept (plan\/[^\s;]+)/.exec(ending.advice ?? '')?.[1] : undefined;
 }
 
+const displacingEffects: readonly string[] = ['moves-guest', 'brings-guest', 'puts-into-maintenance', 'hangs', 'cuts-off', 'flaps'];
+
 /**
  * A fault can move an HA guest to a node from which the HA manager may choose a forbidden target. Without such a fault the operator does not
  * help, so that the seed fails.
@@ -79,7 +81,7 @@ function allowForbiddenTargets(ending: ScenarioEnding, { log }: World): RawConfi
   const isExplained = log.entries.some(
     ({ event }) =>
       (event.type === 'node.down' && event.how !== 'reboot') ||
-      (event.type === 'fault' && ['moves-guest', 'brings-guest', 'puts-into-maintenance'].includes(event.effect?.kind ?? '')),
+      (event.type === 'fault' && displacingEffects.includes(event.effect?.kind ?? '')),
   );
   return isAdvised && isExplained ? { never_migrate_to: [] } : undefined;
 }
