@@ -17,7 +17,7 @@ export interface Area {
 }
 
 /** Every file in these folders is an area without being listed. */
-const folders = ['src/gates', 'src/engine/safety', 'src/engine/planning', 'src/engine/steps'];
+const folders = ['src/gates', 'src/engine/safety', 'src/engine/planning', 'src/engine/steps', 'src/stages/pve/guest-decisions'];
 
 /** Safety decisions outside those folders. */
 const otherSources = [
@@ -34,7 +34,7 @@ export function listAreas(): readonly Area[] {
       name,
       source,
       tests: [...new Set([...findTests(name), ...(extraTestsByArea[name] ?? [])])],
-      excludesWording: name.startsWith('engine/'),
+      excludesWording: name.startsWith('engine/') || name.startsWith('stages/'),
     };
   });
 }
@@ -55,6 +55,8 @@ export function listScenarios(): readonly string[] {
 /** A part of a gate that has no test file of its own is tested through the gates that use it. */
 function findTests(name: string): readonly string[] {
   const own = `test/${name}.test.ts`;
+  // The decisions about guests are one state machine, whose tables cover several files at once.
+  if (name.startsWith('stages/pve/guest-decisions/')) return listFiles(dirname(own), '.test.ts');
   if (existsSync(join(root, own))) return [own];
   if (!name.startsWith('gates/')) return [];
   const siblings = listFiles(dirname(own), '.test.ts');

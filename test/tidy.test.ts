@@ -138,20 +138,32 @@ const calendarFiles: readonly string[] = [
   'src/stages/unifi/steps/before-restart.ts',
 ];
 
-/** These files still subtract journal times themselves. Nothing may be added to this list. */
-const unconvertedFiles: readonly string[] = [
-  'src/stages/machines/steps/dependent-guests.ts',
-  'src/stages/pve/migration/drain-results.ts',
-  'src/stages/pve/migration/guest-operation.ts',
-  'src/stages/pve/migration/return-status.ts',
-  'src/stages/pve/steps/return-dispatch.ts',
-];
-
 test('engine and stage code leaves ages to measureAge, because the wall clock may jump', () => {
   const computing = engineAndStages.filter(({ text }) => computesWithWallClock(text)).map(({ path }) => path);
   assert.deepEqual(
-    computing.filter((path) => ![...calendarFiles, ...unconvertedFiles].includes(path)),
+    computing.filter((path) => !calendarFiles.includes(path)),
     [],
+  );
+});
+
+test('the decisions about guests are synchronous, and see no port and no run context', () => {
+  const decisions = sources.filter(({ path }) => path.startsWith('src/stages/pve/guest-decisions/'));
+  assert.ok(decisions.length > 0);
+  const impure = decisions.filter(
+    ({ text, imports }) =>
+      /\b(await|async|Promise)\b/.test(text) || imports.some((path) => /^src\/(ports\/|adapters\/|engine\/run-context)/.test(path)),
+  );
+  assert.deepEqual(
+    impure.map(({ path }) => path),
+    [],
+  );
+});
+
+test('only one file asks a guest to stop, move or start', () => {
+  const asking = engineAndStages.filter(({ text }) => /(?<!function )\b(guest(Shutdown|Restart|Start)|\w+Migration)Argv\(/.test(text));
+  assert.deepEqual(
+    asking.map(({ path }) => path),
+    ['src/stages/pve/migration/perform.ts'],
   );
 });
 
@@ -205,9 +217,18 @@ test('the clients of a stage depend only on that stage and on what clients may i
 });
 
 test('each node folder imports only the folders before it', () => {
-  const folders = ['placement', 'clients', 'discovery', 'plan', 'checks', 'release-upgrade', 'migration', 'steps', 'rollout'].map(
-    (name) => `src/stages/pve/${name}/`,
-  );
+  const folders = [
+    'placement',
+    'clients',
+    'discovery',
+    'plan',
+    'checks',
+    'release-upgrade',
+    'guest-decisions',
+    'migration',
+    'steps',
+    'rollout',
+  ].map((name) => `src/stages/pve/${name}/`);
   const floor = (path: string) => folders.findIndex((folder) => path.startsWith(folder));
   const nodes = readSources('src/stages/pve').filter(({ path }) => path !== 'src/stages/pve/stage.ts');
   const wrong = nodes.flatMap(({ path, imports }) =>

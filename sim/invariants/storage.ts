@@ -7,8 +7,6 @@ import { readGuestPolicy } from './configuration.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
-/** The manual promises to wait this long for a slow server. After that, the run warns and starts the consumers again. */
-const maxShutdownWaitMs = 10 * 60_000;
 
 /** Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. */
 function describeMachineOutage(event: WorldEvent): { readonly machine: string; readonly what: string } | undefined {
@@ -45,9 +43,6 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
     const request = findShutdownRequest(server, atMs);
     return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;
   };
-  const wasRestartedAfterTimeout = (consumer: number, server: number, atMs: number) =>
-    (runningSinceMs.get(consumer) ?? -Infinity) >= (findShutdownRequest(server, atMs)?.atMs ?? Infinity) + maxShutdownWaitMs &&
-    journal.some(({ event }) => event.type === 'loan.taken' && 'askedAtMs' in event.loan && event.loan.vmid === server);
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
   const runningOn = new Map<number, string>();
   for (const { event, atMs, index } of facts) {
@@ -71,11 +66,7 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
     const stalled = findStalled(
       served.map(({ id }) => id),
       atMs,
-    ).filter(
-      ({ vmid }) =>
-        event.type !== 'guest.stopped' ||
-        !(hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs) || wasRestartedAfterTimeout(vmid, event.vmid, atMs)),
-    );
+    ).filter(({ vmid }) => event.type !== 'guest.stopped' || !hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs));
     if (stalled.length > 0)
       return `${stalled.map(({ title }) => title).join(', ')} lost access to storage when ${event.type === 'guest.stopped' ? event.title : event.node} went down`;
   }

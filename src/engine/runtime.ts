@@ -1,5 +1,4 @@
 /** Defines the runtime that the engine works with, and the interfaces that each stage implements. */
-import type { Config } from '../config/schema.ts';
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Ports } from '../ports/ports.ts';
@@ -16,6 +15,8 @@ import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext } from './run-context.ts';
 import type { NodeStepHandlers, MachineStepHandler } from './steps/step-handler.ts';
+import type { Config } from '../config/sections/top-level.ts';
+import type { Timeline } from '../model/time/age.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -217,7 +218,7 @@ export interface NodePatchStage {
    *
    * @param isEnding - True if the process is shutting down, in which case the steps must not wait for anything.
    */
-  planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[];
+  planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean, timeline: Timeline): readonly Step[];
 }
 
 export interface PreflightCheckScope {

@@ -22,10 +22,10 @@ export interface HaPlacementView {
  * Chooses among the allowed online nodes with the highest priority. The node with the fewest services wins, and ties are broken
  * by name. If `crs` says so, memory usage is compared first.
  */
-export function chooseHaNode(service: SimHaService, view: HaPlacementView): string | undefined {
+export function chooseHaNode(service: SimHaService, view: HaPlacementView, { mayStay = false } = {}): string | undefined {
   const { world, nodes, services } = view;
   const open = listAllowedHaNodes(service, view).filter(
-    (name) => name !== service.node && nodes.get(name)?.status === 'online' && world.findNode(name)?.joined === true,
+    (name) => (mayStay || name !== service.node) && nodes.get(name)?.status === 'online' && world.findNode(name)?.joined === true,
   );
   const highest = Math.max(...open.map((name) => getNodePriority(service, name, world)));
   const preferred = open.filter((name) => getNodePriority(service, name, world) === highest);

@@ -157,7 +157,7 @@ export class SimHaServices {
         return;
       case 'stopped':
       case 'request_start':
-        if (service.requested === 'started' && node?.joined === true) this.setState(service, 'started');
+        if (service.requested === 'started' && node?.joined === true) this.#start(service);
         return;
       case 'started':
       case 'request_stop':
@@ -252,6 +252,17 @@ export class SimHaServices {
     if (target === undefined) return;
     if (service.node !== service.maintenanceNode || target === service.maintenanceNode) service.maintenanceNode = undefined;
     this.#send(service, target);
+  }
+
+  /**
+   * With `ha-rebalance-on-start`, a new service is first moved to the best node, unless its guest is already running
+   * (next_state_request_start in PVE::HA::Manager, exec_resource_agent in PVE::HA::LRM).
+   */
+  #start(service: SimHaService): void {
+    const isBalanced = service.state === 'request_start' && !service.guest.up && /ha-rebalance-on-start=1/.test(this.#world.crs ?? '');
+    const target = isBalanced ? chooseHaNode(service, this.#view, { mayStay: true }) : undefined;
+    if (target === undefined || target === service.node) this.setState(service, 'started');
+    else this.#send(service, target);
   }
 
   #send(service: SimHaService, target: string): void {

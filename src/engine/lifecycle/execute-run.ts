@@ -30,6 +30,7 @@ import { endAllDisruptions, endDisruptionsOfEvacuatedGuests } from '../safety/di
 import { endSilences, keepSilencesAlive } from '../alertmanager/silences.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
 import { withUndrainAdvice } from './undrain-request.ts';
+import { readTimeline } from '../journal/timeline.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunOutcome =
@@ -179,7 +180,10 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   });
   if (!(await isCancelRequested())) await clearControlRequest(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
-  await executeRevertSteps(context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted), context);
+  await executeRevertSteps(
+    context.runtime.stages.nodes.planRevertStepsAtPause(context.state(), pause.code, context.stop.aborted, readTimeline(context)),
+    context,
+  );
   await endDisruptionsAtPause(context);
   // A cancellation may also have arrived meanwhile. A process that is being stopped leaves it, with the resume marker, to the next one.
   if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);

@@ -8,6 +8,7 @@ import {
   getTemporaryChangeId,
   formatUnrevertedChange,
   type TemporaryChange,
+  isReportedAsStopping,
 } from '../../model/run/temporary-change.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import {
@@ -98,7 +99,7 @@ function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): bool
  * has patched other machines since the request.
  */
 function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
-  if (!('askedAtMs' in change)) return false;
+  if (!isReportedAsStopping(change)) return false;
   const { loanedAtMs, nodesDone } = context.state();
   return nodesDone.some(({ stage, atMs }) => stage !== undefined && atMs > (loanedAtMs[getTemporaryChangeId(change)] ?? 0));
 }

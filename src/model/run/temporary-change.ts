@@ -146,6 +146,11 @@ export function listNooutTargets({ node, osds }: Extract<TemporaryChange, { kind
 
 export type TemporaryGuestChange = Extract<TemporaryChange, { vmid: number }>;
 
+/** Returns whether the run has stopped waiting for a guest that it asked to shut down, and has reported that the guest may still stop. */
+export function isReportedAsStopping(change: TemporaryChange): boolean {
+  return 'askedAtMs' in change;
+}
+
 interface ChangeFormatters<L> {
   /** Returns a short label, such as `pve1 maintenance`. */
   readonly name: (change: L) => string;

@@ -2,6 +2,7 @@
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { isMachineStep, buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 
 interface GuestDowntime {
   readonly vmid: number;
@@ -20,7 +21,10 @@ export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[]
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
   for (const { vmid, title, span } of [
     ...listRequestedOutages(state),
+    ...listLateShutdownOutages(state),
     ...listNodeRebootOutages(state),
+    ...listConsumerOutages(state),
+    ...listRollbackOutages(state),
     ...listPatchRestartOutages(state),
   ]) {
     const known = guests.get(vmid);
@@ -58,6 +62,44 @@ function listRequestedOutages(state: RunState): readonly Outage[] {
     if (end !== 'arrived') return [];
     if (how === 'restart-migration') return [{ vmid, title, span: [startedAtMs, endedAtMs] }];
     return how === 'shutdown' || how === 'halt' ? [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, endedAtMs, state)] }] : [];
+  });
+}
+
+/** Lists the outages of guests that stopped after their shutdown had timed out. Nothing shows when, so they count from the request. */
+function listLateShutdownOutages(state: RunState): readonly Outage[] {
+  return state.guests.flatMap((move, index): readonly Outage[] => {
+    const { vmid, title, from, mayStop, startedAtMs } = move;
+    if (mayStop !== true) return [];
+    const following = state.guests.find((other, otherIndex) => otherIndex > index && other.vmid === vmid);
+    const reboot = state.steps.get(buildNodeStepId(from, 'reboot'));
+    const wentDown =
+      following === undefined
+        ? reboot?.status === 'done' && reboot.endedAtMs > startedAtMs && state.returned.some(({ loan }) => loan.vmid === vmid)
+        : following.how === 'start' || following.how === 'offline-migration';
+    return wentDown ? [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, startedAtMs, state)] }] : [];
+  });
+}
+
+/** Lists the outages of guests that were shut down because the machine that stores their disks was patched. */
+function listConsumerOutages(state: RunState): readonly Outage[] {
+  const stopped = new Set(listVmidsAwaitingStart([...state.loans, ...state.returned.map(({ loan }) => loan)]));
+  return [...state.steps.values()].flatMap((known) => {
+    const { step } = known;
+    if (known.status !== 'done' || !isMachineStep(step) || getStepKindWithoutStage(step.kind) !== 'shut-guests') return [];
+    return (step.dependants ?? [])
+      .filter(({ vmid }) => stopped.has(vmid))
+      .map(({ vmid, title }): Outage => ({ vmid, title, span: [known.startedAtMs, findRecoveryTimeMs(vmid, known.endedAtMs, state)] }));
+  });
+}
+
+/** Lists the outages of guests that were shut down for a rollback. */
+function listRollbackOutages(state: RunState): readonly Outage[] {
+  return [...state.steps.values()].flatMap((known): readonly Outage[] => {
+    const { step } = known;
+    if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'shut-down')
+      return [];
+    const { vmid } = step.guest;
+    return [{ vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, findRecoveryTimeMs(vmid, known.endedAtMs, state)] }];
   });
 }
 

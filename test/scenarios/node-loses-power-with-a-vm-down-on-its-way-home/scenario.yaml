@@ -3,8 +3,8 @@ world: three-nodes
 due: [pve2]
 config: { guests: { by_vmid: { '102': restart } } }
 do:
-  - { when: +13s after pve/pve2/return started, kill: agent, restart-after: 5m }
-  - when: +15s after pve/pve2/return started
+  - { when: +10s after pve/pve2/return started, kill: agent, restart-after: 5m }
+  - when: +12s after pve/pve2/return started
     node: pve2
     does: power-cycles
 expect:

@@ -2,13 +2,11 @@
  * Rolls a broken guest back to its snapshot. A rollback discards everything written since the snapshot, so it must happen soon after the
  * failure.
  */
-import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback.ts';
-import { getTemporaryChangeId } from '../../../model/run/temporary-change.ts';
-import type { PauseError, PauseCode } from '../../../model/run/pause.ts';
+import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
@@ -16,19 +14,15 @@ import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
-import {
-  defineGuestJobStep,
-  assertGuestJobNotFailed,
-  isGuestStopped,
-  requestGuestShutdown,
-  requestGuestStart,
-  readGuestUptimeS,
-  type GuestJobTargetAndState,
-} from '../steps/guest-jobs.ts';
-import { buildStoppedGuestJournalEntry } from '../steps/restart.ts';
+import { defineGuestJobStep, type GuestJobTargetAndState, locateStepGuest, readDependenciesOfRunningGuest } from '../steps/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 import { recoverUnfinishedRollback } from './snapshot-repair.ts';
+import { findGuestChange } from '../../pve/guest-decisions/guest-state.ts';
+import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
+import { readGuestUptimeS } from '../../pve/migration/observe.ts';
+import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
+import { defineMachineStep } from '../steps/define-step.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
@@ -90,28 +84,16 @@ async function saveGuestJournal({ node }: MachineStep, context: RunContext): Pro
   await writeFileToRunDirectory(context.runtime.ports.store, context.state().run, buildMachineLogFileName('journal', node), text);
 }
 
-export const shutDownForRollbackHandler = defineGuestJobStep(
+export const shutDownForRollbackHandler = defineMachineStep(
   { ...stepTraits, awaited: 'the guest to shut down' },
   {
-    run: async (step, { hostShell, guest, unit }, context) => {
+    dependencies: (step, _memo, context) => readDependenciesOfRunningGuest(step, context),
+    run: async (step, _memo, context) => {
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
-      // The shutdown is written to the journal first, so that a run that is interrupted here still knows that it stopped the guest.
-      await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
-      if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
+      await requestPowerGoal({ goal: 'stopped-for-rollback', guest: locateStepGuest(step, context) }, context);
     },
-    satisfied: async (step, { hostShell, guest, job }, context) => {
-      if (await isGuestStopped(hostShell, guest)) return { yes: true };
-      // The shutdown is retried if the request never reached the guest, for example because a backup had locked the guest.
-      if (job.kind === 'failed' && didCommandFailBeforeTouchingGuest(job.log))
-        return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
-      if (job.kind !== 'failed') return { yes: false, seen: 'the guest is still running', again: true };
-      // The guest may still stop, and must then be started even if the rollback is refused. The request is dated again, because it would
-      // look too old to matter if the clock has jumped forward in the meantime.
-      await context.record({ type: 'loan.taken', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
-      // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
-      return { yes: true, detail: `the shutdown failed: ${job.cause}` };
-    },
+    probe: (step, _memo, context) => verifyPowerGoal({ goal: 'stopped-for-rollback', guest: locateStepGuest(step, context) }, context),
     onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not shut down`, 'check its console'),
   },
 );
@@ -131,9 +113,8 @@ export const rollBackGuestHandler = defineGuestJobStep(
     run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
       // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
-      const change = buildStoppedGuestJournalEntry(step, hostShell.host.name);
-      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
-        await context.record({ type: 'loan.taken', loan: change });
+      if (findGuestChange(context.state(), guest.vmid) === undefined)
+        await context.record({ type: 'loan.taken', loan: buildStoppedChange(locateStepGuest(step, context)) });
       await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getRollbackSnapshotName(step, context) ?? ''));
     },
     satisfied: async (step, tool, context) => {
@@ -159,22 +140,22 @@ export const rollBackGuestHandler = defineGuestJobStep(
   },
 );
 
-export const startAfterRollbackHandler = defineGuestJobStep(
+export const startAfterRollbackHandler = defineMachineStep(
   { ...stepTraits, awaited: 'the guest to start' },
   {
-    run: async (_step, { hostShell, guest, unit }) => {
-      if (await isGuestStopped(hostShell, guest)) await requestGuestStart(hostShell, unit, guest);
-    },
-    satisfied: async (step, tool, context) => {
-      const { hostShell, guest } = tool;
-      assertGuestJobNotFailed(tool, 'rejoin.deadline', {
-        what: `${step.node} failed to start`,
-        next: "check the guest's task log in Proxmox VE",
-      });
-      if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'the guest is stopped', again: true };
-      await context.record({ type: 'loan.returned', loan: buildStoppedGuestJournalEntry(step, hostShell.host.name) });
-      return { yes: true, detail: `on ${hostShell.host.name}` };
-    },
+    dependencies: (step, _memo, context) => readDependenciesOfRunningGuest(step, context),
+    run: (step, _memo, context) => requestPowerGoal({ goal: 'running', guest: locateStepGuest(step, context) }, context),
+    probe: (step, _memo, context) =>
+      verifyPowerGoal(
+        { goal: 'running', guest: locateStepGuest(step, context) },
+        context,
+        ({ job }) =>
+          new PauseError('rejoin.deadline', {
+            what: `${step.node} failed to start`,
+            seen: job.cause,
+            next: "check the guest's task log in Proxmox VE",
+          }),
+      ),
     onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),
   },
 );

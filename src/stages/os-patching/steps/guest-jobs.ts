@@ -1,21 +1,21 @@
 /**
- * Guest operations (start, shutdown, snapshot) run as systemd units on the guest's node, so they finish even if proxroll is interrupted.
+ * Snapshot operations run as systemd units on the guest's node, so they finish even if proxroll is interrupted.
  * Each guest has at most one such job at a time.
  */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
-import { PauseError, type PauseCode, type PauseReason } from '../../../model/run/pause.ts';
 import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { GuestExecRoute } from '../../../ports/shell.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
+import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { readDependenciesDisruptedByRollback } from './dependencies.ts';
 import { refreshMachineConnectionTarget, getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
+import type { NamedGuest } from '../../pve/guest-decisions/situation.ts';
+import { readGuestUptimeS } from '../../pve/migration/observe.ts';
 
 type GuestRef = Omit<GuestExecRoute, 'node'>;
 
@@ -35,18 +35,11 @@ interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remembe
   satisfied(step: MachineStep, tool: GuestJobTargetAndState, context: RunContext): Promise<StepProbeResult>;
 }
 
-/** Defines a step whose guest operation, such as a shutdown or a snapshot, runs as a systemd unit on the guest's node. */
+/** Defines a step whose snapshot operation runs as a systemd unit on the guest's node. */
 export function defineGuestJobStep(traits: StepKindProperties, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
   return defineMachineStep(traits, {
     ...others,
-    dependencies: async (step, _memo, context) => {
-      const dependencies = await readDependenciesDisruptedByRollback(step, context);
-      if (dependencies.length === 0) return [];
-      // If the guest is already stopped, this step cannot disrupt the machines that depend on the guest.
-      await refreshMachineConnectionTarget(step, context);
-      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
-      return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
-    },
+    dependencies: (step, _memo, context) => readDependenciesOfRunningGuest(step, context),
     run: async (step, _memo, context) => run(step, await readGuestJob(step, context), context),
     probe: async (step, _memo, context) => {
       const tool = await readGuestJob(step, context);
@@ -57,6 +50,23 @@ export function defineGuestJobStep(traits: StepKindProperties, { run, satisfied,
   });
 }
 
+export function locateStepGuest(step: MachineStep, context: RunContext): NamedGuest {
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+  return { vmid: guest.vmid, kind: guest.kind, title: step.node, node: hostShell.host.name };
+}
+
+/** A step on a guest that is already stopped cannot disrupt the machines that depend on the guest. */
+export async function readDependenciesOfRunningGuest(
+  step: MachineStep,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const dependencies = await readDependenciesDisruptedByRollback(step, context);
+  if (dependencies.length === 0) return [];
+  await refreshMachineConnectionTarget(step, context);
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+  return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
+}
+
 async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
@@ -65,32 +75,6 @@ async function readGuestJob(step: MachineStep, context: RunContext): Promise<Gue
   return { hostShell, guest, unit, job };
 }
 
-export function assertGuestJobNotFailed({ job }: GuestJobTargetAndState, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
-  if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
-}
-
-export const guestShutdownTimeoutS = 180;
-
-/**
- * Reads the guest's uptime in seconds, or returns `undefined` if the guest is stopped.
- *
- * @throws UnreadableStateError while the guest is migrating.
- */
-export async function readGuestUptimeS(hostShell: HostShell, guest: GuestRef): Promise<number | undefined> {
-  const current = await runQuery(hostShell, guestStatusQuery(guest));
-  if (current.kind === 'not-here')
-    throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is migrating to another node`);
-  return current.status.kind === 'stopped' ? undefined : (current.uptimeS ?? 0);
-}
-
 export async function isGuestStopped(hostShell: HostShell, guest: GuestRef): Promise<boolean> {
   return (await readGuestUptimeS(hostShell, guest)) === undefined;
-}
-
-export async function requestGuestStart(hostShell: HostShell, unit: string, guest: GuestRef): Promise<void> {
-  await startSystemdJob(hostShell, unit, guestStartArgv(guest));
-}
-
-export async function requestGuestShutdown(hostShell: HostShell, unit: string, guest: GuestRef): Promise<void> {
-  await startSystemdJob(hostShell, unit, guestShutdownArgv(guest, guestShutdownTimeoutS));
 }

@@ -12,6 +12,11 @@ export function isHaRebalanceEnabled(crs: string | undefined): boolean {
   return /(^|,)ha-auto-rebalance=(1|yes|on|true)(,|$)/.test(crs ?? '');
 }
 
+/** Returns whether the HA manager chooses a new node for each stopped guest that it starts, which is off by default. */
+export function isHaRebalanceOnStartEnabled(crs: string | undefined): boolean {
+  return /(^|,)ha-rebalance-on-start=(1|yes|on|true)(,|$)/.test(crs ?? '');
+}
+
 export function withHaRebalanceDisabled(crs: string): string {
   return crs
     .split(',')

@@ -14,10 +14,10 @@ import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { chooseMigrationTarget } from '../placement/targets.ts';
-import { findGuestTemporaryChange } from './guest-operation.ts';
-import { findPlannedTargetNode } from './reserved-capacity.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
 import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
+import { findGuestChange } from '../guest-decisions/guest-state.ts';
+import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
@@ -73,7 +73,7 @@ async function moveAhead(
   const title = formatGuestTitle(guest);
   await confirmStepAllowed(step, context);
   // A guest with failback would have returned by itself, so it returns even if other guests do not.
-  if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestTemporaryChange(vmid, context) === undefined)
+  if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestChange(context.state(), vmid) === undefined)
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>

@@ -1,65 +1,29 @@
-/**
- * Moves guests in rounds: poll the active operations, observe the cluster, and start the moves that are possible now.
- *
- * `steps/drain.ts` and `steps/return-guests.ts` each supply a strategy that decides where guests belong and how failures are handled.
- */
-import { formatDuration } from '../../../model/text/format.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
-import type { Step, StepId } from '../../../model/plan/step.ts';
-import { ShellError } from '../../../ports/shell.ts';
-import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+/** Repeats rounds until a drain or return has reached its goal, and tells the user about errors that persist. */
+import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
+import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import {
-  createUnresponsiveHostWarning,
   createUnresponsiveHostPause,
+  createUnresponsiveHostWarning,
   retractRunWarning,
   type WarningEvent,
 } from '../../../engine/steps/unresponsive-hosts.ts';
-import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../../engine/steps/step-limits.ts';
-import {
-  getGuestPollWaitReason,
-  readPmxcfsVersion,
-  hasPmxcfsChanged,
-  isGuestPollDue,
-  recordGuestPoll,
-  initialGuestPollState,
-  type GuestPollState,
-} from '../discovery/polling.ts';
-import { getActiveGuestMoves } from './guest-operation.ts';
-import { GuestMoveRecords, type FailedMoveAttempt } from './guest-records.ts';
-import { pollGuestOperation, type GuestOperationResult } from './operation-result.ts';
+import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { formatStepTitle } from '../../../model/plan/step-descriptions.ts';
-
-/** The in-memory state of a drain or return step, kept across the iterations of its polling loop. */
-export interface MigrationStepState<S extends Step = Step> {
-  readonly step: S;
-  readonly context: RunContext;
-  /** When the step began, as a monotonic time (`clock.elapsed()`). */
-  readonly beganAtMs: number;
-  readonly records: GuestMoveRecords;
-  /** A pending pause. The error is thrown as soon as all running migrations, shutdowns and starts have finished. */
-  pause: PauseError | undefined;
-  lastPoll: GuestPollState;
-  /** The progress that the last poll of all guests found. */
-  lastProgress?: MoveProgress;
-}
-
-export function createGuestMoverState<S extends Step>(step: S, context: RunContext): MigrationStepState<S> {
-  return {
-    step,
-    context,
-    beganAtMs: context.runtime.ports.clock.elapsed(),
-    records: new GuestMoveRecords(),
-    pause: undefined,
-    lastPoll: initialGuestPollState,
-  };
-}
+import type { Step, StepId } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { ShellError } from '../../../ports/shell.ts';
+import { getGuestPollWaitReason, recordGuestPoll } from '../discovery/polling.ts';
+import type { RoundOutcome, WaitingOutcome } from '../guest-decisions/actions.ts';
+import type { GuestGoal } from '../guest-decisions/decide.ts';
+import { listAwaitedOperations } from '../guest-decisions/situation.ts';
+import { runRound } from './round.ts';
+import { beginRound, describeSituation, type Round, type Session } from './session.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -72,43 +36,9 @@ export function getMigrationResultsByStep({ perRun }: RunContext): NonNullable<P
   return (perRun.migrationResults ??= new Map());
 }
 
-/** The data that identifies what a step is waiting for. Polling speeds up again whenever it changes. */
-export type MoveProgress = readonly unknown[];
+type MoveGoal = Extract<GuestGoal, { step: unknown }>;
 
-export type GuestMoverRoundResult =
-  | { readonly done: true }
-  | { readonly done: false; readonly seen: string; readonly progress: MoveProgress };
-
-export type FailedGuestOperation = Extract<GuestOperationResult, { kind: 'stayed' }>;
-
-/** A strategy decides where guests belong and what happens when an operation fails. */
-export interface GuestMoverStrategy {
-  /** Called when `qm` or `pct` has reported success, before the guest's state is verified. */
-  onCommandSuccess?(move: GuestMove): void;
-  onArrived(move: GuestMove, node: string): Promise<void>;
-  /**
-   * Called when a migration, shutdown or start has failed.
-   *
-   * @throws PauseError if the administrator has to decide how to continue.
-   */
-  onFailed(move: GuestMove, result: FailedGuestOperation): Promise<void>;
-  /** Returns a result to end this polling round without reading the cluster state, or `undefined` to continue with `dispatch`. */
-  finishEarly(activeMoves: readonly GuestMove[]): Promise<GuestMoverRoundResult | undefined> | GuestMoverRoundResult | undefined;
-  /** Observes the cluster and starts the operations that are possible now. */
-  dispatch(activeMoves: readonly GuestMove[]): Promise<{ readonly done: true } | MoveDispatchResult>;
-}
-
-export interface MoveDispatchResult {
-  readonly done: false;
-  /** A description, shown to the user, of what the step is waiting for. */
-  readonly seen: string;
-  readonly progress: MoveProgress;
-  readonly waiting: readonly GuestFacts[];
-  /** True if a waiting guest has no migration, shutdown or start in progress and may need one, or if a guest may start by itself. */
-  readonly hasIdleGuests: boolean;
-  /** True if the concurrency limit allows another move. */
-  readonly hasFreeSlot: boolean;
-}
+export type MoveResult = Extract<RoundOutcome, { kind: 'reached' | 'waiting' }>;
 
 /**
  * How often running migrations, shutdowns and starts are polled. Reading the state of all guests is more expensive and is done less often.
@@ -116,17 +46,18 @@ export interface MoveDispatchResult {
 export const guestMoverPollIntervalMs = 1000;
 
 /**
- * Polls and starts guest operations in a loop, until the strategy reports that it is done or the deadline has passed.
+ * Works toward the goal until it is reached or the deadline has passed.
  *
- * An iteration that fails with a transient error is retried, and one warning is logged if such errors persist. Operations that have already
+ * A round that fails with a transient error is retried, and one warning is logged if such errors persist. Operations that have already
  * started keep running if this function throws.
  *
  * @param deadlineMs A monotonic time (`clock.elapsed()`).
  * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
  * @throws ProcessStoppedError if the process is asked to stop.
  */
-export function moveGuests(mover: MigrationStepState, strategy: GuestMoverStrategy, deadlineMs: number): Promise<GuestMoverRoundResult> {
-  const { step, context } = mover;
+export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number): Promise<MoveResult> {
+  const { step } = goal;
+  const { context } = session;
   const { clock } = context.runtime.ports;
   const { silenceMs = Number.POSITIVE_INFINITY } = getStepTimeoutAndRetryLimits(
     getStepHandler(step, context.runtime.stages).traits,
@@ -135,17 +66,17 @@ export function moveGuests(mover: MigrationStepState, strategy: GuestMoverStrate
   let lastResponseMs = clock.elapsed();
   let activeWarning: WarningEvent | undefined;
   let lastProgress = { key: '', state: context.state(), sinceMs: lastResponseMs };
-  const poll = async (): Promise<PollResult<GuestMoverRoundResult>> => {
-    const { error, ...result } = await catchTransientError(() => runRound(mover, strategy));
+  const poll = async (): Promise<PollResult<MoveResult>> => {
+    const { error, result } = await catchTransientError(() => runMoveRound(goal, beginRound(session)));
     const now = clock.elapsed();
     const state = context.state();
-    const key = result.done ? '' : JSON.stringify(result.progress);
+    const key = result.kind === 'reached' ? '' : JSON.stringify(result.progress);
     if (key !== lastProgress.key || state !== lastProgress.state) lastProgress = { key, state, sinceMs: now };
     if (error === undefined) {
       lastResponseMs = now;
       activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
-    if (result.done || now >= deadlineMs) return { value: result };
+    if (result.kind === 'reached' || now >= deadlineMs) return { value: result };
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (error instanceof ShellError && now - lastResponseMs >= silenceMs)
       throw createUnresponsiveHostPause(error.host, error, `, in the middle of the step "${formatStepTitle(step.id)}"`);
@@ -153,20 +84,20 @@ export function moveGuests(mover: MigrationStepState, strategy: GuestMoverStrate
       const leftMs = Math.min(deadlineMs - now, error instanceof ShellError ? lastResponseMs + silenceMs - now : Number.POSITIVE_INFINITY);
       const warning =
         createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of the step "${formatStepTitle(step.id)}"`) ??
-        buildStuckWarning(step, result.seen, now - lastResponseMs, leftMs);
+        buildStuckWarning(step, result.waitingFor, now - lastResponseMs, leftMs);
       if (warning !== undefined) await context.record(warning);
       activeWarning = warning;
       // Progress is detected by changes to the journal, so the entry for the warning that was just logged must be excluded.
       lastProgress = { ...lastProgress, state: context.state() };
     }
     // We poll without backoff during an offline move, because the guest stays down until its next operation starts.
-    const hasStoppedGuest = getActiveGuestMoves(context).some(
+    const hasStoppedGuest = listActiveGuestMoves(context.state()).some(
       ({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start',
     );
     const afterMs = hasStoppedGuest ? guestMoverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, guestMoverPollIntervalMs);
-    return { waitingFor: result.seen, afterMs, onTimeout: () => result };
+    return { waitingFor: result.waitingFor, afterMs, onTimeout: () => result };
   };
-  // The strategy reads requests to pause or cancel, because the operations in progress have to end first.
+  // The decisions read requests to pause or cancel, because the operations in progress have to end first.
   return waitUntil(
     {
       purpose: 'completion',
@@ -180,14 +111,13 @@ export function moveGuests(mover: MigrationStepState, strategy: GuestMoverStrate
   );
 }
 
-async function catchTransientError(
-  runOnce: () => Promise<GuestMoverRoundResult>,
-): Promise<GuestMoverRoundResult & { readonly error?: Error }> {
+async function catchTransientError(runOnce: () => Promise<MoveResult>): Promise<{ readonly result: MoveResult; readonly error?: Error }> {
   try {
-    return await runOnce();
+    return { result: await runOnce() };
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    return { done: false, seen: error.message, progress: error instanceof ShellError ? [error.kind, error.host] : [error.name], error };
+    const progress = error instanceof ShellError ? [error.kind, error.host] : [error.name];
+    return { result: { kind: 'waiting', waitingFor: error.message, progress }, error };
   }
 }
 
@@ -206,99 +136,34 @@ function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs
   return { type: 'warned', subject: node, what, next: `investigate the error; the run ${waits}` };
 }
 
-async function runRound(mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<GuestMoverRoundResult> {
-  const { context } = mover;
-  const { clock } = context.runtime.ports;
-  // Running operations are polled before the cluster state is read. In this order, a guest whose migration ends between the two still
-  // counts as migrating, so it is not migrated a second time.
-  for (const move of getActiveGuestMoves(context)) await pollAndHandleMove(move, mover, strategy);
-  const activeMoves = listAwaitedMoves(mover);
-  const finishEarly = await strategy.finishEarly(activeMoves);
-  if (finishEarly !== undefined) return finishEarly;
-  if (!isGuestPollDue(clock.elapsed(), activeMoves.length, mover.lastPoll) && !(await hasPmxcfsChanged(mover.lastPoll.files, context)))
-    return { done: false, seen: mover.lastPoll.seen, progress: mover.lastProgress ?? [] };
-  const files = await readPmxcfsVersion(context);
-  try {
-    const dispatched = await strategy.dispatch(activeMoves);
-    if (dispatched.done) return dispatched;
-    const operations = listAwaitedMoves(mover).length;
-    const waitsFor = getGuestPollWaitReason(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
-    mover.lastPoll = recordGuestPoll(
-      clock.elapsed(),
-      { seen: dispatched.seen, waiting: dispatched.waiting, operations, waitsFor, files },
-      mover.lastPoll,
-    );
-    mover.lastProgress = dispatched.progress;
-    return { done: false, seen: dispatched.seen, progress: dispatched.progress };
-  } catch (error) {
-    if (!(error instanceof PauseError)) throw error;
-    mover.pause = error;
-    const deferred = await strategy.finishEarly(listAwaitedMoves(mover));
-    if (deferred !== undefined) return deferred;
-    // The operations in progress are followed to their end, because the journal would otherwise show their guests in the wrong place.
-    if (listAwaitedMoves(mover).length === 0) throw error;
-    return { done: false, seen: error.reason.what, progress: ['pausing'] };
-  }
-}
-
-function listAwaitedMoves({ records, context }: MigrationStepState): readonly GuestMove[] {
-  return getActiveGuestMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
-}
-
-/**
- * Polls one operation and passes its result to the strategy. A PauseError is stored instead of thrown, so that the run only pauses once all
- * active operations have ended.
- */
-async function pollAndHandleMove(move: GuestMove, mover: MigrationStepState, strategy: GuestMoverStrategy): Promise<void> {
-  try {
-    const result = await pollGuestOperation(move, mover.context, () => strategy.onCommandSuccess?.(move));
-    if (result.kind === 'arrived') await strategy.onArrived(move, result.on);
-    if (result.kind === 'stayed') await strategy.onFailed(move, result);
-  } catch (error) {
-    if (!(error instanceof PauseError)) throw error;
-    const record = mover.records.get(move.vmid);
-    const wasLost = record.isLost;
-    if (error.code === 'guest.lost') record.isLost = true;
-    if (mover.pause === undefined) mover.pause = error;
-    else if (!wasLost) mover.pause = mergePauses(mover.pause, error);
-  }
-}
-
-/** Combines two reasons to pause into one. Otherwise the administrator would fix the first problem and hit the second after resuming. */
-function mergePauses(first: PauseError, second: PauseError): PauseError {
-  const joined = (...texts: readonly string[]) => [...new Set(texts)].join('; ');
-  const getRemedy = ({ draft, reason }: PauseError) => draft.remedy ?? reason.next;
-  return new PauseError(first.code, {
-    ...first.reason,
-    what: joined(first.reason.what, second.reason.what),
-    seen: joined(first.reason.seen, second.reason.seen),
-    next: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).next),
-    remedy: joined(getRemedy(first), getRemedy(second)),
+async function runMoveRound(goal: MoveGoal, round: Round): Promise<MoveResult> {
+  const { session } = round;
+  const outcome = await runRound(goal, round).catch((error: unknown) => {
+    // A failed hook or a refused plan pauses the run like any other reason: once the operations in progress have ended.
+    if (!(error instanceof PauseError) || session.memory.pause !== undefined) throw error;
+    session.memory = { ...session.memory, pause: error };
+    return runRound(goal, round);
   });
+  if (outcome.kind === 'error') throw outcome.error;
+  if (outcome.kind === 'unchanged' && session.lastListing !== undefined) return session.lastListing;
+  if (outcome.kind !== 'reached' && outcome.kind !== 'waiting')
+    throw new Error(`internal error: the goal "${goal.goal}" ended as "${outcome.kind}"`);
+  if (outcome.result !== undefined) getMigrationResultsByStep(session.context).set(goal.step.id, outcome.result);
+  if (outcome.kind === 'waiting') scheduleNextListing(outcome, round);
+  return outcome;
 }
 
-/** Records a failed attempt to move the guest, and returns how many of its attempts have failed so far. */
-export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: MigrationStepState): number {
-  const record = records.get(vmid);
-  record.failedAttempts = [...record.failedAttempts, attempt];
-  return record.failedAttempts.length;
-}
-
-/** Marks the guest as blocked, and returns whether it has now been blocked for at least `timeoutMs`. */
-export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: MigrationStepState): boolean {
-  const now = context.runtime.ports.clock.elapsed();
-  const record = records.get(vmid);
-  record.blockedSinceMs ??= now;
-  return now - record.blockedSinceMs >= timeoutMs;
-}
-
-/** Returns whether the guest is unlocked and its retry delay has passed. */
-export function isGuestUnlockedAndRetryDue({ vmid, lock }: GuestFacts, { records, context }: MigrationStepState): boolean {
-  return lock === undefined && records.get(vmid).retryAtMs <= context.runtime.ports.clock.elapsed();
-}
-
-/** Returns whether at least one of the guests has no active operation. */
-export function hasGuestWithoutActiveMove(guests: readonly GuestFacts[], context: RunContext): boolean {
-  const busyVmids = new Set(getActiveGuestMoves(context).map(({ vmid }) => vmid));
-  return guests.some(({ vmid }) => !busyVmids.has(vmid));
+function scheduleNextListing(outcome: WaitingOutcome, round: Round): void {
+  const { session, pmxcfsVersion: files } = round;
+  const { queue } = outcome;
+  if (queue === undefined) return;
+  const situation = describeSituation(round);
+  const operations = listAwaitedOperations(situation).length;
+  const waitsFor = getGuestPollWaitReason(operations, queue.hasIdleGuests, queue.hasFreeSlot);
+  session.lastPoll = recordGuestPoll(
+    situation.nowMs,
+    { seen: outcome.waitingFor, waiting: queue.guests, operations, waitsFor, files },
+    session.lastPoll,
+  );
+  session.lastListing = outcome;
 }

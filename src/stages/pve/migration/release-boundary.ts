@@ -2,9 +2,8 @@
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getPveRelease, isAwaitingReleaseReboot } from '../../../model/cluster/pve-release.ts';
-import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import {
-  describeStayOnNewerRelease,
   findReleaseObstacles,
   formatHaIgnoreCommands,
   listForbiddenHaFailbacks,
@@ -14,9 +13,7 @@ import {
 } from '../../../model/guests/release-obstacles.ts';
 import { getMajorVersion } from '../../../model/packages/version.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
-import { isGuestUp } from '../discovery/live-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
 
@@ -91,24 +88,4 @@ function createFailbackPause(node: string, failbacks: readonly HaFailback[], rem
     next: (retry) =>
       `${remedy}; then: ${retry}; a guest keeps running while HA is suspended, and you can set it back to --state started afterwards unless its HA group prefers ${node}`,
   });
-}
-
-/**
- * Makes a move permanent if the guest runs on a newer release than its original node. Nothing has failed in that case, and nothing is left
- * to undo.
- *
- * @returns Whether the guest stays on its current node.
- */
-export async function keepGuestOnNewerRelease(
-  change: TemporaryGuestChange,
-  guest: GuestFacts,
-  cluster: ClusterState,
-  context: RunContext,
-): Promise<boolean> {
-  if (change.kind !== 'guest-moved' && change.kind !== 'ha-moved') return false;
-  const why = describeStayOnNewerRelease(guest.node, change.home, cluster);
-  // A guest that is down must be started first.
-  if (why === undefined || !(await isGuestUp(guest, context))) return false;
-  await context.record({ type: 'loan.returned', loan: change, detail: why, staysOn: guest.node });
-  return true;
 }

@@ -8,7 +8,6 @@ import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.t
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
-import { prefetchDrainPreconditions } from '../steps/drain-prefetch.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
 import { patchSingleNode } from './node-turn.ts';
@@ -26,6 +25,7 @@ import {
 } from './waves.ts';
 import { endTurnDisruptions, getTurnOutcome } from '../../../engine/safety/disruptions.ts';
 import { maintainNodeManually } from './manual-turn.ts';
+import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.

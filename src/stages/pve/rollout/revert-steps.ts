@@ -9,6 +9,8 @@ import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause
 import { isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
 import type { RunState, StepState } from '../../../engine/journal/run-state.ts';
 import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
+import type { Timeline } from '../../../model/time/age.ts';
+import { isTakenDownByRun } from '../guest-decisions/guest-state.ts';
 
 /**
  * Plans what to revert when a run pauses.
@@ -16,10 +18,10 @@ import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
  * If the administrator pauses partway through a node, most temporary changes stay. The run only undoes what would do harm while it waits:
  * it starts stopped guests, disarms the alert for a node that does not return, and brings offline services back.
  */
-export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[] {
+export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean, timeline: Timeline): readonly Step[] {
   // Someone may be working on a drained node, so its guests stay away, and load balancers must not move any guest onto it.
   if (findDrainedNode(state) !== undefined) return [];
-  const loans = listChangesToRevertAtPause(state);
+  const loans = listChangesToRevertAtPause(state, timeline);
   const vmids = loans.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
   const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
@@ -89,7 +91,7 @@ function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone 
  * upgrade or reboot. The same goes for a server that was taken offline, and for the guests whose disks it stores. Running guests stay where
  * they are until the administrator decides.
  */
-function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[] {
+function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readonly TemporaryChange[] {
   const { loans, steps, nodesDone } = state;
   const changing = new Set([...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.node] : [])));
   for (const { node } of nodesDone) changing.delete(node);
@@ -100,11 +102,11 @@ function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[]
   return loans.filter(
     (change) =>
       (change.kind === 'ha-maintenance' && managed.has(change.node)) ||
-      ('vmid' in change && isStoppedByRun(change, state) && stableNodes.has(getAwaitedMachine(change))) ||
+      ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && stableNodes.has(getAwaitedMachine(change))) ||
       isBalancer(change) ||
       change.kind === 'guard' ||
       ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') && !changing.has(change.node)) ||
-      ('vmid' in change && isStoppedByRun(change, state) && !changing.has(getAwaitedMachine(change))),
+      ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && !changing.has(getAwaitedMachine(change))),
   );
 }
 
@@ -128,18 +130,6 @@ function wasRebootRefused({ id, kind }: Step, { paused }: RunState): boolean {
 /** Returns the machine that has to be back before the guest can start again. */
 function getAwaitedMachine(change: TemporaryGuestChange): string {
   return (change.kind === 'guest-stopped' ? change.sake : undefined) ?? change.home;
-}
-
-/**
- * Returns whether this run has stopped the guest or is about to, in which case the run must also start it again. The result is `false` for
- * a guest that ignored its shutdown request, although that guest stays in the journal because it may still stop.
- */
-function isStoppedByRun({ kind, vmid }: TemporaryGuestChange, { guests }: RunState): boolean {
-  if (kind === 'ha-stopped') return true;
-  const last = guests.filter((move) => move.vmid === vmid).at(-1);
-  if (last?.down === true) return true;
-  if (kind === 'guest-stopped') return last?.end !== 'stayed';
-  return kind === 'guest-moved' && (last?.how === 'halt' || last?.how === 'offline-migration') && last.end !== 'stayed';
 }
 
 /**

@@ -7,7 +7,7 @@ import { formatGuestTitle, mayGuestBeRunning, getHaServiceId } from '../../../mo
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
-import { type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
+import type { DisableHaMaintenanceStep, EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -15,13 +15,13 @@ import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { findGuestTemporaryChange } from '../migration/guest-operation.ts';
 import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
 import { repeatNodeChecks } from './wait-for-checks.ts';
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
+import { findGuestChange } from '../guest-decisions/guest-state.ts';
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
@@ -166,7 +166,7 @@ async function recordGuestsWithoutFailback(node: string, context: RunContext): P
     if (guest.node !== node || !mayGuestBeRunning(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
     const { vmid, kind } = guest;
     // A guest that an earlier drain moved to this node is skipped, because the journal already records its original node.
-    if (hasHaFailback(guest, cluster) || findGuestTemporaryChange(vmid, context) !== undefined) continue;
+    if (hasHaFailback(guest, cluster) || findGuestChange(context.state(), vmid) !== undefined) continue;
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title: formatGuestTitle(guest), home: node } });
   }
 }

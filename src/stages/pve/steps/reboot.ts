@@ -18,7 +18,7 @@ import { runningProgramsQuery } from '../clients/boot/soft-reboot.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
 import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
-import { formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';
+import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
 import type { HoldFileContents } from '../../../model/cluster/node.ts';
@@ -26,7 +26,7 @@ import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { mustEvacuateGuestBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
@@ -46,10 +46,13 @@ import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } f
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
 import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
-import { recordGuestsStoppedByNodeReboot, filterRunningGuests } from '../migration/remaining-guests.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { filterGuestsToEvacuate, recordGuestsLeftOnNode } from '../guest-decisions/evacuation-status.ts';
+import { evaluate } from '../migration/observe.ts';
+import { decideAndPerform } from '../migration/round.ts';
+import { beginRound, createSession } from '../migration/session.ts';
 
 /**
  * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
@@ -374,17 +377,15 @@ async function assertNodeEmpty(
 ): Promise<void> {
   if (!cluster.guests.known) throw new UnreadableStateError(`cannot read the list of guests: ${cluster.guests.why}`);
   const { guests, strangers: unknownVms } = await readGuestsOnNode(node, cluster.guests.value, processes, context);
-  const here = await filterRunningGuests(
-    guests.filter((guest) => mustEvacuateGuestBeforeReboot(guest, cluster, context.runtime.config) || !mayGuestBeRunning(guest)),
-    context,
-  );
+  const session = createSession(context);
+  const here = await evaluate((situation) => filterGuestsToEvacuate(guests, cluster, situation), beginRound(session));
   if (here.length + unknownVms.length > 0)
     throw new PauseError('reboot.unsafe', {
       what: `${formatRefusal(node, context)}: guests are running on it`,
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started these guests on ${node}, then: proxroll resume`,
     });
-  await recordGuestsStoppedByNodeReboot(node, { guests, snapshot: cluster }, context);
+  await decideAndPerform((situation) => recordGuestsLeftOnNode(node, { guests, snapshot: cluster }, situation), session);
 }
 
 /**

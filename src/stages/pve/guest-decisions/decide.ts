@@ -1,0 +1,52 @@
+/** The one entry point for decisions about stopping, moving and starting guests. Steps only set a goal. */
+import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
+import type { DrainStep, MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { decideFirst, type GuestAction, type GuestDecision } from './actions.ts';
+import { decideAfterDrainOperation } from './after-drain-operation.ts';
+import { decideAfterReturnOperation } from './after-return-operation.ts';
+import { decideDrainWindDown } from './drain-wind-down.ts';
+import { decideEvacuation } from './evacuate-node.ts';
+import { decideOperationResult } from './operation-result.ts';
+import { decidePower, type PowerGoalPhase } from './power.ts';
+import { decideReturn } from './return-guests.ts';
+import type { GuestOperationResult, Situation } from './situation.ts';
+
+export type GuestGoal =
+  /** A drain: no guest runs on the node, or on storage that it serves. */
+  | { readonly goal: 'off-node'; readonly step: DrainStep }
+  /** A return: the guests that were moved or stopped for the node run at home again. */
+  | { readonly goal: 'home'; readonly step: MoveGuestsBackStep }
+  | PowerGoalPhase;
+
+export function decideGuestActions(goal: GuestGoal, situation: Situation): GuestDecision {
+  switch (goal.goal) {
+    case 'off-node':
+      return (
+        followOperations(situation, (move, result) => decideAfterDrainOperation(move, result, situation)) ??
+        decideDrainWindDown(goal.step, situation) ??
+        decideEvacuation(goal.step, situation)
+      );
+    case 'home':
+      // A request to pause or cancel is ignored, because a return restores service.
+      return (
+        followOperations(situation, (move, result) => decideAfterReturnOperation(move, result, situation)) ??
+        decideReturn(goal.step, situation)
+      );
+    default:
+      return decidePower(goal, situation);
+  }
+}
+
+/**
+ * Operations are polled before the guests are listed. In this order, a guest whose migration ends between the two still counts as
+ * migrating, so it is not migrated a second time.
+ */
+function followOperations(
+  situation: Situation,
+  decideAfter: (move: GuestMove, result: GuestOperationResult) => readonly GuestAction[],
+): GuestDecision | undefined {
+  const { finished } = situation.memory;
+  if (finished !== undefined)
+    return { actions: [{ kind: 'remember', update: { finished: undefined } }, ...decideAfter(finished.move, finished.result)] };
+  return decideFirst(listActiveGuestMoves(situation.run), (move) => decideOperationResult(move, situation));
+}

@@ -1,0 +1,77 @@
+/** Winds a drain down because the run has to pause or was cancelled. No further guest leaves, and operations in progress finish. */
+import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { formatGuestTitle } from '../../../model/guests/guest.ts';
+import type { DrainStep } from '../../../model/plan/step.ts';
+import type { PauseError } from '../../../model/run/pause.ts';
+import { isHaInUse } from '../discovery/node-selectors.ts';
+import { decideFirst, end, startOperation, warn, type GuestDecision } from './actions.ts';
+import { causedGuestDowntime, deriveGuestState } from './guest-state.ts';
+import { describeActiveHaMoves, describePendingHaContainerStart } from './ha-evacuation.ts';
+import { continueOfflineMoves, listGuestsDownMidMove } from './offline-move.ts';
+import { findStorageServer, isWithinGracePeriod } from './open-shutdown.ts';
+import { isLost, isUp, listAwaitedOperations, type Situation } from './situation.ts';
+
+/** Returns `undefined` if the drain may continue. */
+export function decideDrainWindDown(step: DrainStep, situation: Situation): GuestDecision | undefined {
+  const { pause } = situation.memory;
+  const request = situation.observed.request();
+  if (pause === undefined && request !== 'stop' && request !== 'pause') return undefined;
+  const why = pause?.reason.what ?? `asked to ${request}`;
+  const waiting = waitForOperations(step, why, situation) ?? waitForStorageServer(why, situation);
+  if (waiting !== undefined) return waiting;
+  if (request === 'stop') return end({ kind: 'error', error: new CancelRequestedError(`asked to stop in ${step.id}`) });
+  return startGuestsDownMidMove(why, situation) ?? end({ kind: 'error', error: pause ?? createRequestedPause(step, situation) });
+}
+
+function waitForOperations({ node }: DrainStep, why: string, situation: Situation): GuestDecision | undefined {
+  const { pause, hasWarnedOfPause } = situation.memory;
+  const titles = listAwaitedOperations(situation)
+    .map(({ title }) => title)
+    .join(', ');
+  if (titles === '') return undefined;
+  const waiting = { kind: 'waiting', waitingFor: `${why}; waiting for ${titles}`, progress: ['moves'] } as const;
+  if (pause === undefined || hasWarnedOfPause === true) return end(waiting);
+  // The user is told now, because a large guest can take an hour to move.
+  const warning = warn(node, `${why}; the run will pause once it has finished handling ${titles}`, pause.reason.next);
+  return end(waiting, { kind: 'remember', update: { hasWarnedOfPause: true } }, warning);
+}
+
+/** A storage server that may still stop gets its whole grace period, because its consumers cannot be started before. */
+function waitForStorageServer(why: string, situation: Situation): GuestDecision | undefined {
+  const vmids = new Set(situation.run.guests.flatMap(({ vmid, how }) => (how === 'shutdown' ? [vmid] : [])));
+  return decideFirst([...vmids], (vmid) => {
+    const state = deriveGuestState(situation, vmid);
+    if (state.state !== 'stopping' || !state.wasDelivered || !isWithinGracePeriod(state.requestedAtMs, situation)) return undefined;
+    const server = findStorageServer(vmid, situation);
+    if (server === undefined) return undefined;
+    const waitingFor = `${why}; waiting for ${formatGuestTitle(server)}, which serves storage, to shut down`;
+    // Repeating the shutdown of a stopped guest succeeds at once, and journals that the guest is down.
+    const confirm = isUp(situation, server) ? [] : [startOperation(server, 'shutdown')];
+    return end({ kind: 'waiting', waitingFor, progress: ['storage-server'] }, ...confirm);
+  });
+}
+
+/** A pause may last for days, so the moves of guests that are down are completed first. */
+function startGuestsDownMidMove(why: string, situation: Situation): GuestDecision | undefined {
+  if (!situation.run.guests.some(causedGuestDowntime)) return undefined;
+  const down = listGuestsDownMidMove(situation).filter(({ guest }) => !isLost(situation, guest.vmid));
+  if (down.length === 0) return undefined;
+  const waitingFor = `${why}; first restarting ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}`;
+  const progress = down.map(({ guest }) => guest.vmid);
+  const { snapshot: cluster } = situation.observed.cluster();
+  const actions = down.flatMap((one) => continueOfflineMoves([one], cluster, situation)?.actions ?? []);
+  return end({ kind: 'waiting', waitingFor, progress }, ...actions);
+}
+
+function createRequestedPause({ node }: DrainStep, situation: Situation): PauseError {
+  const activity = situation.observed.haActivity(node);
+  return createUserRequestedPauseError(
+    `paused while evacuating ${node}${activity === undefined ? ', with no migration in progress' : `; ${activity}`}`,
+  );
+}
+
+/** Describes the moves that the HA manager is still working on, because one of them may keep a container down while the run is paused. */
+export function describeHaActivity(node: string, situation: Situation): string | undefined {
+  if (!isHaInUse(situation.cachedCluster)) return undefined;
+  return describeActiveHaMoves(node, situation.observed.cluster()) ?? describePendingHaContainerStart(node, situation);
+}

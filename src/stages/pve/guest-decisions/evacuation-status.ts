@@ -1,0 +1,89 @@
+/** Determines what still keeps a node from being drained. */
+import { listActiveGuestMoves, listMovesOfGuest } from '../../../engine/journal/run-state.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod, isShutdownMethod, mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import type { DrainStep } from '../../../model/plan/step.ts';
+import type { ClusterWithGuests } from '../discovery/refresh.ts';
+import { identifyGuest, recordChange, type GuestAction } from './actions.ts';
+import { findGuestChange, isShutdownOperation } from './guest-state.ts';
+import { buildStepResult, describeActiveHaMoves, describePendingHaContainerStart, describePendingHaMaintenance } from './ha-evacuation.ts';
+import { listGuestsDownMidMove } from './offline-move.ts';
+import { isUp, type Situation } from './situation.ts';
+
+/** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
+export function listGuestsBlockingDrain({ node, sparesStopped }: DrainStep, situation: Situation): readonly GuestFacts[] {
+  const { config } = situation;
+  const { guests, snapshot: cluster } = situation.observed.cluster();
+  const isSpared = (guest: GuestFacts): boolean =>
+    sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
+  const here = guests.filter((guest) => guest.node === node && !isSpared(guest));
+  const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
+  return [...filterGuestsToEvacuate(here, cluster, situation), ...consumers.filter((guest) => isRunning(guest, situation))];
+}
+
+/** Returns the guests that are really running and may not go down with their node. */
+export function filterGuestsToEvacuate(guests: readonly GuestFacts[], cluster: ClusterState, situation: Situation): readonly GuestFacts[] {
+  // Guests that are reported as stopped are checked too, because they may have been started since.
+  return guests.filter(
+    (guest) =>
+      (mustEvacuateGuestBeforeReboot(guest, cluster, situation.config) || !mayGuestBeRunning(guest)) && isRunning(guest, situation),
+  );
+}
+
+/** The cluster-wide status is up to ten seconds old, so the node is asked about a guest whose status this run may have outdated. */
+function isRunning(guest: GuestFacts, situation: Situation): boolean {
+  const last = listMovesOfGuest(situation.run, guest.vmid).at(-1);
+  if (guest.template) return false;
+  if (last === undefined) return mayGuestBeRunning(guest);
+  const wasDown = last.how === 'offline-migration' || last.how === 'start';
+  if (last.end === 'under-way') return !wasDown;
+  return wasDown || isShutdownOperation(last.how) || !mayGuestBeRunning(guest) ? isUp(situation, guest) : true;
+}
+
+/** Journals the running guests that will stop with their node because their policy is `leave`, so that the run starts them afterwards. */
+export function recordGuestsLeftOnNode(
+  node: string,
+  { guests, snapshot: cluster }: ClusterWithGuests,
+  situation: Situation,
+): readonly GuestAction[] {
+  return guests
+    .filter(
+      (guest) => guest.node === node && mayGuestBeRunning(guest) && chooseEvacuationMethod(guest, cluster, situation.config) === 'leave',
+    )
+    .filter(({ vmid }) => findGuestChange(situation.run, vmid) === undefined)
+    .map((guest) => recordChange({ kind: 'guest-left', ...identifyGuest(guest, node) }));
+}
+
+/** Describes the guests that a node with no running guest is about to start, or that the HA manager has not started yet. */
+export function describeStartingGuests(node: string, situation: Situation): string | undefined {
+  const { observed } = situation;
+  return observed.autostart(node, observed.cluster().guests) ?? describePendingHaContainerStart(node, situation);
+}
+
+/** Returns whether the node is drained, without changing anything. */
+export function assessEvacuation(step: DrainStep, situation: Situation): StepProbeResult {
+  const { node } = step;
+  const observed = situation.observed.cluster();
+  const pendingMaintenance = describePendingHaMaintenance(node, situation);
+  const remaining = pendingMaintenance === undefined ? listGuestsBlockingDrain(step, situation) : [];
+  const hasStoppedGuest = listGuestsDownMidMove(situation).length > 0;
+  const hasOperation = listActiveGuestMoves(situation.run).length > 0;
+  const hasUnrecordedGuest = recordGuestsLeftOnNode(node, observed, situation).length > 0;
+  const seen =
+    pendingMaintenance ??
+    (hasUnrecordedGuest ? 'a guest with the policy "leave" stays on the node and will be stopped by the reboot' : undefined) ??
+    (hasStoppedGuest ? 'a guest is waiting to be started on another node' : undefined) ??
+    (remaining.length > 0 || hasOperation ? formatRemainingGuests(node, remaining) : undefined) ??
+    describeActiveHaMoves(node, observed) ??
+    describeStartingGuests(node, situation);
+  if (seen === undefined) return buildStepResult(node, situation);
+  return { yes: false, seen, again: true, underWay: hasOperation || hasStoppedGuest };
+}
+
+export function formatRemainingGuests(node: string, remaining: readonly GuestFacts[]): string {
+  const titles = remaining.map((guest) => `${formatGuestTitle(guest)}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`);
+  return titles.length === 0 ? `waiting for the last guests to migrate off ${node}` : `still on ${node}: ${titles.join(', ')}`;
+}

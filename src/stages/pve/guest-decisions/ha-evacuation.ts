@@ -1,0 +1,121 @@
+/** Watches the HA manager move guests off a node in maintenance. */
+import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
+import { buildNodeStepId, type DrainStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { explainWhyNotInHaMaintenance, hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
+import type { ClusterWithGuests } from '../discovery/refresh.ts';
+import { once, requestPause, type GuestDecision } from './actions.ts';
+import type { Situation } from './situation.ts';
+
+/** Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance. */
+export function getHaServicesBeforeMaintenance(node: string, run: RunState): ReadonlySet<string> {
+  const services = getStepRecoveryData(run, buildNodeStepId(node, 'maintenance-on'))?.['services'];
+  return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
+}
+
+/** Builds the result of a drain or return, which journals where each HA guest of the node is now. */
+export function buildStepResult(node: string, { run, observed }: Situation): Extract<StepProbeResult, { yes: true }> {
+  const services = getHaServicesBeforeMaintenance(node, run);
+  // A resumed run requests HA maintenance a second time. Guests that left during the first maintenance can then only be found in the plan.
+  const nodePlan = run.plan?.tracks.find((other) => other.node === node);
+  const planned = new Set(nodePlan?.guests.flatMap((guest) => (guest.way === 'ha-manager' ? [guest.vmid] : [])));
+  const managed = observed
+    .cluster()
+    .guests.filter((guest) => services.has(getHaServiceId(guest)) || (guest.ha !== undefined && planned.has(guest.vmid)))
+    .map((guest) => ({ vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest), on: guest.node }));
+  return managed.length === 0 ? { yes: true } : { yes: true, managed };
+}
+
+export function hasOwnHaMaintenance(node: string, { loans }: Pick<RunState, 'loans'>): boolean {
+  return loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+}
+
+export function findHaNode(node: string, { ha }: ClusterState): Extract<HaFacts, { kind: 'used' }>['nodes'][string] | undefined {
+  return ha.known && ha.value.kind === 'used' ? ha.value.nodes[node] : undefined;
+}
+
+/** Explains why the node is not in HA maintenance yet. A drain is only complete once it is, even if all guests have already left. */
+export function describePendingHaMaintenance(node: string, { run, observed }: Situation): string | undefined {
+  if (!hasOwnHaMaintenance(node, run)) return undefined;
+  const { ha } = observed.cluster().snapshot;
+  return ha.known ? explainWhyNotInHaMaintenance(ha.value, node) : ha.why;
+}
+
+/** Repeats a request for maintenance that someone has withdrawn, and pauses the run after `deadlines.maintenance`. */
+export function watchHaMaintenance({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
+  const { config, memory, nowMs } = situation;
+  const seen = describePendingHaMaintenance(node, situation);
+  if (seen === undefined) return undefined;
+  const { snapshot: cluster } = situation.observed.cluster();
+  if (nowMs - memory.beganAtMs < minutesToMs(config.deadlines.maintenance))
+    return hasHaMaintenanceEnded(node, cluster.ha)
+      ? once(situation, 'maintenance', () => [{ kind: 'repeat-maintenance-request', node }])
+      : undefined;
+  const state = findHaNode(node, cluster)?.state;
+  const reason =
+    state === 'unknown' || state === 'fence'
+      ? {
+          what: `${node} went offline while its guests were being moved`,
+          next: 'find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume',
+        }
+      : {
+          what: `the HA manager has not put ${node} into maintenance`,
+          next: 'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
+        };
+  return { actions: [requestPause(situation, new PauseError('maintenance.deadline', { ...reason, seen }))] };
+}
+
+/**
+ * Describes the HA services that the HA manager still has to move off the node, or is moving to it.
+ *
+ * The function goes by the state of the HA service instead of the guest's status, because a container is stopped while it migrates and
+ * would seem to need no move. Services that are stopped, in the error state or only queued to start are ignored.
+ */
+export function describeActiveHaMoves(node: string, observed: ClusterWithGuests): string | undefined {
+  const moving = listActiveHaMoves(node, observed);
+  if (moving.length === 0) return undefined;
+  return `the HA manager is still handling ${moving.map(({ sid, state }) => `${sid} (${state})`).join(', ')}`;
+}
+
+/** Lists the HA services that `describeActiveHaMoves` describes. */
+export function listActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): ReturnType<typeof listHaServices> {
+  const here = new Set(guests.filter((guest) => guest.node === node).map(getHaServiceId));
+  return listHaServices(cluster).filter(
+    ({ sid, state, target, requested }) =>
+      (here.has(sid) || target === node) &&
+      !/^(ignored|removed)$/.test(requested) &&
+      !/^(stopped|freeze|error|request_start|queued)$/.test(state),
+  );
+}
+
+/**
+ * Describes a container that the HA manager has moved but not started yet, or returns `undefined` if there is none.
+ *
+ * Each node that has received a container is queried directly, because the cluster-wide status may date from before the move.
+ *
+ * @param direction If this is `back`, containers on all nodes are checked, because the HA manager also stops containers that it then fails
+ * to move back.
+ */
+export function describePendingHaContainerStart(
+  node: string,
+  { run, observed }: Situation,
+  direction: 'off' | 'back' = 'off',
+): string | undefined {
+  const { guests, snapshot: cluster } = observed.cluster();
+  const before = getHaServicesBeforeMaintenance(node, run);
+  const moved = new Set(
+    listHaServices(cluster)
+      .filter(({ sid, maintenanceNode }) => maintenanceNode === node || before.has(sid))
+      .filter(({ requested, state }) => requested === 'started' && state !== 'error')
+      .map(({ sid }) => sid),
+  );
+  const awaited = guests.filter(
+    (guest) => guest.kind === 'lxc' && (direction === 'back' || guest.node !== node) && moved.has(getHaServiceId(guest)),
+  );
+  const down = awaited.find((guest) => !observed.runningContainers(guest.node).includes(guest.vmid));
+  return down && `the HA manager has not yet started ${formatGuestTitle(down)} on ${down.node}`;
+}

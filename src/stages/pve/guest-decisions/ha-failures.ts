@@ -1,0 +1,147 @@
+/** Detects HA moves that will never succeed. The HA manager retries failed moves forever, so the cluster's task list has to show that. */
+import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import {
+  formatClearHaErrorHint,
+  formatGuestTitle,
+  formatUnlockCommand,
+  getHaServiceId,
+  isKnownToBeRunning,
+  mayGuestBeRunning,
+  type GuestFacts,
+} from '../../../model/guests/guest.ts';
+import type { DrainStep, StepId } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { findFailedHaServices, listHaServices } from '../discovery/ha-settled.ts';
+import { isHaInUse } from '../discovery/node-selectors.ts';
+import type { ClusterWithGuests } from '../discovery/refresh.ts';
+import { formatLogHint, type Situation } from './situation.ts';
+
+/** The HA manager never moves a guest in the `error` state. */
+export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: string): PauseError | undefined {
+  const stuck = managed.filter((guest) => guest.ha?.crmState === 'error');
+  if (stuck.length === 0) return undefined;
+  const hints = stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest)));
+  return new PauseError('drain.refused', {
+    what: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
+    seen: stuck.map((guest) => `${formatGuestTitle(guest)} is in state error`).join('; '),
+    next: (retry) => `check ha-manager status, fix the cause and clear the error: ${hints.join('; ')}; then: ${retry}`,
+  });
+}
+
+/** Finds an HA guest that is down and that the HA manager will not start again, whether or not this run moved it. */
+export function findGuestAbandonedByHa({ guests, snapshot: cluster }: ClusterWithGuests): PauseError | undefined {
+  const errors = new Set(listHaServices(cluster).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
+  const lost = guests.find((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
+  const failure = findFailedHaServices(cluster);
+  if (lost === undefined || failure === undefined) return undefined;
+  const what = `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`;
+  return new PauseError('guest.lost', { what, seen: failure.seen, next: failure.next });
+}
+
+/** Lists the node's HA guests that are stopped although their requested state is `started`. */
+function listStoppedHaGuests(node: string, { observed }: Situation): readonly GuestFacts[] {
+  return observed
+    .cluster()
+    .guests.filter((guest) => guest.node === node && guest.ha?.requested === 'started' && !mayGuestBeRunning(guest) && !guest.template);
+}
+
+/** The HA manager can neither start nor move a guest with a stale lock, such as one left by a power failure. */
+export function findHaGuestStuckOnLock(node: string, situation: Situation): PauseError | undefined {
+  const lost = listStoppedHaGuests(node, situation).find(
+    ({ vmid, lock }) => lock !== undefined && !filterRunningTasks(situation.observed.tasks()).some(({ id }) => id === String(vmid)),
+  );
+  if (lost === undefined) return undefined;
+  return new PauseError('guest.lost', {
+    what: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
+    seen: `it is locked (${lost.lock}) on ${node}, but no task is using it`,
+    next: (retry) => `on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
+  });
+}
+
+/** While a container is being replicated, the HA manager keeps it stopped and retries the move every 20 s. This makes five minutes. */
+const maxBusyHaMoveAttempts = 15;
+
+/**
+ * The HA manager stops a container before it knows whether the move will work, and does not restart it on a node in maintenance (`migrate`
+ * in PVE::HA::Resources::PVECT, `next_state_started` in PVE::HA::Manager). More failures are tolerated if a running replication causes
+ * them, because that usually takes only minutes.
+ */
+export function findHaContainerStuckStopped({ id, node }: DrainStep, situation: Situation): PauseError | undefined {
+  for (const guest of listStoppedHaGuests(node, situation).filter(({ kind, lock }) => kind === 'lxc' && lock === undefined)) {
+    const tasks = listFailedTasks(guest, id, situation);
+    if (tasks.filter(isPermanentFailure).length >= situation.config.attempts.guest || tasks.length >= maxBusyHaMoveAttempts)
+      return createHaMovePause(
+        `the HA manager has shut ${formatGuestTitle(guest)} down and cannot move it off ${node}`,
+        guest,
+        tasks,
+        situation,
+      );
+  }
+  return undefined;
+}
+
+/** A failure counts as permanent once the migration has failed this many times for the same reason. */
+const minRepeatedHaFailures = 3;
+
+/** A VM keeps running while the HA manager retries, so temporary causes such as network errors, locks and replication are waited out. */
+export function findHaMoveThatKeepsFailing(
+  { id, node }: DrainStep,
+  stalled: readonly GuestFacts[],
+  situation: Situation,
+): PauseError | undefined {
+  for (const guest of stalled.filter(isRunningHaGuest)) {
+    const tasks = listFailedTasks(guest, id, situation);
+    if (tasks.length < minRepeatedHaFailures) continue;
+    const [first, last] = [...tasks.slice(0, 1), ...tasks.slice(-1)].map((task) => situation.observed.taskFailure(task.upid, task));
+    if (last?.isTransient === false && last.why === first?.why)
+      return createHaMovePause(`the HA manager cannot move ${formatGuestTitle(guest)} off ${node}`, guest, tasks, situation);
+  }
+  return undefined;
+}
+
+/** Returns one line for each HA guest on the node whose migration has failed. */
+export function describeFailedHaMoves({ id, node }: DrainStep, situation: Situation): readonly string[] {
+  if (!isHaInUse(situation.cachedCluster)) return [];
+  return situation.observed.cluster().guests.flatMap((guest) => {
+    const tasks = guest.node === node && isRunningHaGuest(guest) ? listFailedTasks(guest, id, situation) : [];
+    if (tasks.length === 0) return [];
+    return [`${formatGuestTitle(guest)}: ${formatFailures(tasks, situation)}${formatLogHint(situation, guest.vmid, 'ha')}`];
+  });
+}
+
+function isRunningHaGuest(guest: GuestFacts): boolean {
+  return guest.ha !== undefined && mayGuestBeRunning(guest);
+}
+
+export function isPermanentFailure({ outcome = '' }: ClusterTask): boolean {
+  return classifyGuestCommandFailure(outcome) !== 'busy';
+}
+
+/** Lists the guest's tasks of the given types that have failed since the step began, oldest first. */
+export function listFailedTasks(
+  { vmid }: GuestFacts,
+  since: StepId,
+  { run, observed }: Situation,
+  types: readonly string[] = ['qmigrate', 'vzmigrate'],
+): readonly ClusterTask[] {
+  const step = run.steps.get(since);
+  const sinceS = step === undefined || step.status === 'waiting' ? 0 : step.startedAtMs / 1000;
+  return observed
+    .tasks()
+    .filter(
+      ({ id, type, startedAtS, outcome = 'OK' }) =>
+        id === String(vmid) && types.includes(type) && startedAtS >= sinceS && !/^(OK|WARNINGS)/.test(outcome),
+    );
+}
+
+function formatFailures(tasks: readonly ClusterTask[], { observed }: Situation): string {
+  const causes = tasks.slice(-1).map((task) => observed.taskFailure(task.upid, task).why);
+  return `its migration has failed ${tasks.length === 1 ? 'once' : `${tasks.length} times`}: ${causes.join('')}`;
+}
+
+function createHaMovePause(what: string, { vmid }: GuestFacts, tasks: readonly ClusterTask[], situation: Situation): PauseError {
+  const seen = formatFailures(tasks, situation);
+  const advice = `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${vmid}: shutdown)${formatLogHint(situation, vmid, 'ha')}`;
+  return new PauseError('drain.refused', { what, seen, next: (retry) => `${advice}; then: ${retry}` });
+}

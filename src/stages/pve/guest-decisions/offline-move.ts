@@ -1,0 +1,151 @@
+/**
+ * An offline move has three phases: shut the guest down, migrate it, and start it on the target. The next phase is derived from the
+ * journal, so a new process can continue the move. A guest that fails to start on the target returns to its source node and is not moved
+ * again, because that would only cause more downtime.
+ */
+import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { findReleaseObstacles } from '../../../model/guests/release-obstacles.ts';
+import type { GuestOperation } from '../../../model/run/event.ts';
+import { identifyGuest, recordChange, rememberGuest, startOperation, type GuestAction, type GuestDecision } from './actions.ts';
+import { chooseDrainTarget } from './drain-target.ts';
+import { deriveGuestState, findGuestChange, getOfflineMovePhase } from './guest-state.ts';
+import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
+
+/**
+ * Returns the operation with which an evacuation method begins.
+ *
+ * @throws Error for methods that proxroll does not execute itself, such as `ha-manager`.
+ */
+export function getFirstGuestOperation(method: EvacuationMethod, guest: GuestFacts): GuestOperation {
+  switch (method) {
+    case 'live-migration':
+    case 'restart-migration':
+    case 'shutdown':
+      return method;
+    case 'disk-migration':
+    case 'replica-migration':
+      return guest.kind === 'qemu' ? 'disk-migration' : 'restart-migration';
+    case 'restart-elsewhere':
+      return 'halt';
+    case 'ha-manager':
+    case 'ha-stop':
+    case 'leave':
+    case 'block':
+      throw new Error(`internal error: cannot migrate or shut down a guest whose policy is "${method}"`);
+    default:
+      return method satisfies never;
+  }
+}
+
+export interface GuestMidMove {
+  readonly guest: GuestFacts;
+  readonly phase: 'move' | 'start';
+}
+
+/** Returns what a guest needs next if it was stopped for a move, and is still down. */
+export function findDuePhase(guest: GuestFacts, situation: Situation): GuestMidMove['phase'] | undefined {
+  const { run } = situation;
+  const phase = getOfflineMovePhase(deriveGuestState(situation, guest.vmid));
+  if (phase === undefined || isUp(situation, guest)) return undefined;
+  // A failed restart migration may have moved the container without starting it.
+  const last = listMovesOfGuest(run, guest.vmid).at(-1);
+  return last?.how === 'restart-migration' && last.to === guest.node ? 'start' : phase;
+}
+
+export function listGuestsDownMidMove(situation: Situation): readonly GuestMidMove[] {
+  const moved = new Set(situation.run.guests.map(({ vmid }) => vmid));
+  return situation.observed.cluster().guests.flatMap((guest) => {
+    const phase = moved.has(guest.vmid) ? findDuePhase(guest, situation) : undefined;
+    return phase === undefined ? [] : [{ guest, phase }];
+  });
+}
+
+/** Decides the next operation for the guests that a drain has stopped for a move. */
+export function continueOfflineMoves(
+  down: readonly GuestMidMove[],
+  cluster: ClusterState,
+  situation: Situation,
+): GuestDecision | undefined {
+  const due = down.find(({ guest }) => guest.lock === undefined);
+  if (due === undefined) return undefined;
+  const { guest } = due;
+  const isRecorded = findGuestChange(situation.run, guest.vmid) !== undefined;
+  const record = isRecorded ? [] : [recordChange({ kind: 'guest-stopped', ...identifyGuest(guest, guest.node) })];
+  return { actions: [...record, ...continueOfflineMove(due, cluster, situation)] };
+}
+
+/** The guest moves to another node, or is started where it is if no node can take it. If it fails to start on its target, it moves back. */
+function continueOfflineMove({ guest, phase }: GuestMidMove, cluster: ClusterState, situation: Situation): readonly GuestAction[] {
+  const { vmid, node } = guest;
+  const fallbackNode = findOnlineFallbackNode(vmid, node, cluster, situation);
+  if (fallbackNode !== undefined) return [startOperation(guest, 'offline-migration', fallbackNode)];
+  // The guest is already down, so another target is tried before it is started on its old node.
+  const last = listMovesOfGuest(situation.run, vmid).at(-1);
+  const failures = listMigrationFailures(vmid, situation);
+  const mayRetry = last?.how === 'offline-migration' && last.end === 'stayed' && failures.length < situation.config.attempts.guest;
+  if (phase === 'start' && !mayRetry) return [startOperation(guest, 'start')];
+  const choice = chooseDrainTarget(guest, cluster, situation);
+  if ('node' in choice) return [startOperation(guest, 'offline-migration', choice.node)];
+  const failure = { how: 'offline-migration', to: 'another node', why: choice.refused.join('; ') } as const;
+  return [rememberGuest(vmid, { failures: [...failures, failure] }), startOperation(guest, 'start')];
+}
+
+/** Failed shutdowns no longer count once the guest has stopped. */
+export function listMigrationFailures(vmid: number, situation: Situation): readonly FailedAttempt[] {
+  return getAttempts(situation, vmid).failures.filter(({ how }) => how !== 'halt');
+}
+
+/** Returns the node to which a guest that failed to start should go back, provided that it is online and its release allows that. */
+export function findOnlineFallbackNode(vmid: number, node: string, cluster: ClusterState, { run, config }: Situation): string | undefined {
+  const fallbackNode = findFallbackNodeAfterFailedStart(listMovesOfGuest(run, vmid), node, config.attempts.guest);
+  if (fallbackNode === undefined) return undefined;
+  const target = getNodeOrThrow(cluster, fallbackNode);
+  return target.online && findReleaseObstacles(getNodeOrThrow(cluster, node), target).length === 0 ? fallbackNode : undefined;
+}
+
+/** The operations that take a guest off its node and so begin a new move. Any other operation is a later phase of the same move. */
+const departureOperations: readonly GuestOperation[] = ['halt', 'restart-migration', 'live-migration', 'disk-migration'];
+
+function listOperationsSinceDeparture(moves: readonly GuestMove[]): readonly GuestMove[] {
+  const startIndex = moves.map(({ how }) => departureOperations.includes(how)).lastIndexOf(true);
+  return startIndex < 0 ? [] : moves.slice(startIndex);
+}
+
+/**
+ * Lists the failed attempts to start the guest on a node other than the one it left. Attempts in which `qm` or `pct` never ran are omitted.
+ */
+function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly GuestMove[] {
+  return operations.filter(
+    ({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== operations[0]?.from,
+  );
+}
+
+/**
+ * Returns the node on which a stopped guest last ran, if the guest has failed to start on its current node.
+ *
+ * @param moves The operations of one guest.
+ * @param maxAttempts How often moving back may fail before it is given up.
+ * @returns `undefined` if the guest is already on that node or cannot get there.
+ */
+export function findFallbackNodeAfterFailedStart(moves: readonly GuestMove[], node: string, maxAttempts: number): string | undefined {
+  const operations = listOperationsSinceDeparture(moves);
+  const sourceNode = operations[0]?.from;
+  if (sourceNode === undefined || sourceNode === node || listFailedRemoteStarts(operations).every(({ from }) => from !== node))
+    return undefined;
+  const failedReturns = operations.filter(
+    ({ how, end, from, to }) => how === 'offline-migration' && end === 'stayed' && from === node && to === sourceNode,
+  );
+  return failedReturns.length < maxAttempts ? sourceNode : undefined;
+}
+
+/** Returns the target on which the guest failed to start, if it has since moved back and is running on its source node again. */
+export function findNodeWhereStartFailed(moves: readonly GuestMove[]): string | undefined {
+  const operations = listOperationsSinceDeparture(moves);
+  const last = operations.at(-1);
+  return last?.how === 'start' && last.end === 'arrived' && last.to === operations[0]?.from
+    ? listFailedRemoteStarts(operations).at(-1)?.from
+    : undefined;
+}

@@ -1,0 +1,64 @@
+/** Decides whether a guest that was asked to shut down may still stop, and who must stay stopped meanwhile. */
+import { guestToMachineIdentity, listRequiredStorages, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { measureAge } from '../../../model/time/age.ts';
+import type { StoppingGuestState } from './guest-state.ts';
+import type { GuestRef, Situation } from './situation.ts';
+
+/** How long the run waits for a guest after the last shutdown request. Other guests may be down during this wait. */
+const shutdownGracePeriodMs = 10 * 60_000;
+
+/** systemd forces the power-off after 30 minutes (`JobTimeoutSec` of poweroff.target). */
+const usualMaxShutdownMs = 30 * 60_000;
+
+export function isWithinGracePeriod(requestedAtMs: number, { timeline }: Situation): boolean {
+  return measureAge(timeline, requestedAtMs).ms < shutdownGracePeriodMs;
+}
+
+/**
+ * - `over`: the guest has stopped, and may have been started again.
+ * - `open`: it has been running since the request, and may still stop.
+ * - `expired`: it has been running for so long that it has most likely ignored the request.
+ */
+export type ShutdownProgress = 'over' | 'open' | 'expired';
+
+export function assessShutdown(guest: GuestFacts, request: StoppingGuestState, situation: Situation): ShutdownProgress {
+  if (!mayGuestBeRunning(guest) || situation.observed.uptimeS(guest) === undefined) return 'over';
+  if (hasStartedSince(guest, request.requestedAtMs, situation)) return 'over';
+  // A guess is not good enough for a server, because its consumers would lose their disks.
+  if (request.wasDelivered && listStoppedConsumers(guest, situation).length > 0) return 'open';
+  return measureAge(situation.timeline, request.requestedAtMs).ms < usualMaxShutdownMs ? 'open' : 'expired';
+}
+
+/** Returns whether the running guest has been started since the given time. */
+export function hasStartedSince(guest: GuestRef, journalTimeMs: number, { observed, timeline }: Situation): boolean {
+  const age = measureAge(timeline, journalTimeMs);
+  if ((observed.uptimeS(guest) ?? Number.POSITIVE_INFINITY) * 1000 > age.ms) return false;
+  if (guest.kind !== 'qemu') return true;
+  // A live migration resets a VM's uptime too, but a shutdown that is in progress continues on the target node.
+  const types = observed
+    .tasks()
+    .filter(({ id, startedAtS }) => id === String(guest.vmid) && startedAtS * 1000 >= journalTimeMs)
+    .map(({ type }) => type);
+  return types.includes('qmstart') || !types.includes('qmigrate');
+}
+
+export function findStorageServer(vmid: number, { cachedCluster }: Pick<Situation, 'cachedCluster'>): GuestFacts | undefined {
+  const guest = valueOrDefault(cachedCluster.guests, []).find((candidate) => candidate.vmid === vmid);
+  return guest !== undefined && listStoragesServedByMachine(guestToMachineIdentity(guest), cachedCluster).length > 0 ? guest : undefined;
+}
+
+export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, cluster: ClusterState): boolean {
+  const served = listStoragesServedByMachine(guestToMachineIdentity(server), cluster);
+  return consumer.vmid !== server.vmid && listRequiredStorages(consumer).some((storage) => served.includes(storage));
+}
+
+function listStoppedConsumers(server: GuestFacts, { run, cachedCluster }: Situation): readonly GuestFacts[] {
+  const stopped = listVmidsAwaitingStart(run.loans);
+  return valueOrDefault(cachedCluster.guests, []).filter(
+    (guest) => stopped.includes(guest.vmid) && usesStorageOfGuest(guest, server, cachedCluster),
+  );
+}

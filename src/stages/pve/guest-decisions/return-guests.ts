@@ -1,0 +1,219 @@
+/** The goal `home`: decides which guest is moved back or started next. A guest that cannot return is reported and left where it is. */
+import { listActiveGuestMoves, type RunState } from '../../../engine/journal/run-state.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { isNameServer } from '../../../gates/name-servers.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { listVmidsAwaitingStart, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { findUnsettledHaState, updateHaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
+import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
+import { countFreeMigrationSlots, isAtIncomingMigrationLimit, type InFlightMove } from '../placement/concurrency.ts';
+import { act, decideFirst, end, markBlocked, once, requestPause, type GuestAction, type GuestDecision, rememberGuest } from './actions.ts';
+import { buildStepResult, describePendingHaContainerStart, getHaServicesBeforeMaintenance, hasOwnHaMaintenance } from './ha-evacuation.ts';
+import { recordStrandedHaGuests } from './ha-return.ts';
+import { findDuePhase } from './offline-move.ts';
+import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
+import { sendHome } from './send-home.ts';
+import { getAttempts, isBlockedFor, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
+import { isGuestNextInStartOrder, needsUnavailableSharedStorage } from './start-order.ts';
+
+/** How long a stopped guest waits for its shared storage. After that it is started anyway, so that Proxmox VE reports what is wrong. */
+const storageTimeoutMs = 5 * 60_000;
+/** The whole cluster is read again at this interval while a guest is blocked. */
+const clusterRefreshIntervalMs = 30_000;
+
+export function decideReturn(step: MoveGuestsBackStep, situation: Situation): GuestDecision {
+  const { node } = step;
+  const { run, memory, observed } = situation;
+  if (isNothingToReturn(step, situation))
+    return end(memory.pause === undefined ? { kind: 'reached', result: { yes: true } } : { kind: 'error', error: memory.pause });
+  if (!observed.hasNews()) return end({ kind: 'unchanged' });
+  const { snapshot: cluster } = observed.cluster();
+  // Revert steps run one after another, so an HA maintenance that is still in place when such a return begins will not end during it.
+  const isHeld =
+    (step.id !== buildNodeStepId(node, 'return') && hasOwnHaMaintenance(node, run)) || observed.isHeldInMaintenance(node, cluster);
+  // The HA manager has nothing to bring back to a node that stays in maintenance.
+  const unsettled = isHeld ? undefined : findUnsettledHaState(node, cluster);
+  const recorded = act(recordStrandedHaGuests(node, unsettled === undefined, situation));
+  if (recorded !== undefined) return recorded;
+  const reviews = listChangesToRevert(step, situation).map((change) => reviewGuest(change, isHeld ? node : undefined, situation));
+  const reviewed = act(reviews.flatMap((review) => ('guest' in review ? [] : review)));
+  if (reviewed !== undefined) return reviewed;
+  const away = reviews.flatMap((review) => ('guest' in review ? [review] : []));
+  const progress: ReturnProgress = { step, cluster, away, unsettled, isHeld };
+  return finishIfHome(progress, situation) ?? watchHaSettling(progress, situation) ?? startNextOperation(progress, situation);
+}
+
+interface ReturnProgress {
+  readonly step: MoveGuestsBackStep;
+  readonly cluster: ClusterState;
+  /** The guests that have yet to be moved or started, without those that have an operation in progress. */
+  readonly away: readonly AwayGuest[];
+  readonly unsettled: UnsettledHaState | undefined;
+  /** True if the node stays in HA maintenance. */
+  readonly isHeld: boolean;
+}
+
+function isNothingToReturn(step: MoveGuestsBackStep, situation: Situation): boolean {
+  const { run, cachedCluster } = situation;
+  const isHaUnused =
+    cachedCluster.ha.known && cachedCluster.ha.value.kind === 'unused' && getHaServicesBeforeMaintenance(step.node, run).size === 0;
+  return isHaUnused && listAwaitedOperations(situation).length === 0 && listChangesToRevert(step, situation).length === 0;
+}
+
+function finishIfHome({ step: { node }, cluster, away, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
+  if (away.length > 0 || listAwaitedOperations(situation).length > 0 || unsettled !== undefined) return undefined;
+  const result = buildStepResult(node, situation);
+  const waitingFor = getNodeOrThrow(cluster, node).online ? describePendingHaContainerStart(node, situation, 'back') : undefined;
+  if (waitingFor === undefined) return end({ kind: 'reached', result });
+  return end({
+    kind: 'waiting',
+    waitingFor,
+    progress: ['ha-start'],
+    queue: { guests: [], hasIdleGuests: true, hasFreeSlot: true },
+    result,
+  });
+}
+
+/** Pauses the run if the HA manager has timed out or will never finish. The next node is not patched until its services have settled. */
+function watchHaSettling({ step, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
+  const { config, memory, nowMs } = situation;
+  if (unsettled === undefined || memory.pause !== undefined) return undefined;
+  const last = memory.haProgress ?? { sinceMs: memory.beganAtMs, services: Number.POSITIVE_INFINITY };
+  const haProgress = updateHaSettleProgress(unsettled, last, nowMs);
+  if (haProgress !== last) return { actions: [{ kind: 'remember', update: { haProgress } }] };
+  if (!unsettled.isPermanent && nowMs - last.sinceMs < minutesToMs(config.deadlines.maintenance + config.deadlines.guest)) return undefined;
+  const what = `HA services have not reached a stable state since ${step.node} left maintenance`;
+  return {
+    actions: [requestPause(situation, new PauseError('maintenance.deadline', { what, seen: unsettled.seen, next: unsettled.next }))],
+  };
+}
+
+function startNextOperation(progress: ReturnProgress, situation: Situation): GuestDecision {
+  const { step, cluster, away, isHeld } = progress;
+  const { pause } = situation.memory;
+  const operations = listAwaitedOperations(situation);
+  // Before the run pauses over one guest, it starts the others that are down.
+  const candidates = away.filter((one) => one.need !== 'time-to-stop' && (pause === undefined || canStartBeforePause(one, situation)));
+  if (pause !== undefined && candidates.length + operations.length === 0) return end({ kind: 'error', error: pause });
+  if (situation.isEnding) {
+    const queue = { guests: away.map(({ guest }) => guest), hasIdleGuests: false, hasFreeSlot: false };
+    return end({ kind: 'waiting', waitingFor: 'asked to stop', progress: ['stopping'], queue });
+  }
+  const due = candidates.filter(({ guest }) => isUnlockedAndDue(situation, guest));
+  const storageWaits = due.map((one) => waitForStorage(one, progress, situation));
+  const noted = act(storageWaits.flatMap((actions) => actions ?? []));
+  if (noted !== undefined) return noted;
+  const ready = due.filter((_one, index) => storageWaits[index] === undefined);
+  const starting = listStartingGuests(step, ready, situation);
+  // The node's own guests return first. Guests that were moved to make room for them only fit on their own nodes again after that.
+  const ordered = [...ready]
+    .sort((a, b) => Number(a.change.home !== step.node) - Number(b.change.home !== step.node))
+    .filter(({ guest, need }) => need !== 'start' || isGuestNextInStartOrder(guest, starting, cluster));
+  const slots = [...operations, ...listHeldSlots(ordered, situation)];
+  const hasFreeSlot = countFreeMigrationSlots(step.node, slots, cluster, situation.config.limits) > 0;
+  const circumstances: InterruptionCircumstances = {
+    starting: listVmidsAwaitingStart([...away.map(({ change }) => change), ...listChangesBeingStarted(step, situation)]),
+    leavingMaintenance: isHeld ? undefined : step.node,
+    isOptional: true,
+  };
+  const sent = decideFirst(ordered, (one) => {
+    const { guest, change } = one;
+    const isTargetBusy = guest.node !== change.home && isAtIncomingMigrationLimit(change.home, slots, cluster, situation.config.limits);
+    if (!isLeftToHa(one) && (!hasFreeSlot || isTargetBusy)) return undefined;
+    return once(situation, getReturnKey(one), () => sendHome(one, circumstances, situation));
+  });
+  return sent ?? waitForGuests(progress, hasFreeSlot, situation);
+}
+
+function getReturnKey({ guest }: AwayGuest): string {
+  return `return:${guest.vmid}`;
+}
+
+/** The HA manager applies its own concurrency limit. */
+function isLeftToHa({ need }: AwayGuest): boolean {
+  return need === 'ha-move' || need === 'ha-state';
+}
+
+/** A guest that has to wait keeps its place in the queue. A name server does not, because it may be waiting for the other one to start. */
+function listHeldSlots(ordered: readonly AwayGuest[], { decided, cachedCluster }: Situation): readonly InFlightMove[] {
+  return ordered
+    .filter((one) => decided.has(getReturnKey(one)) && !isLeftToHa(one) && !isNameServer(one.guest, cachedCluster))
+    .map(({ guest, change }) => ({ from: guest.node, to: change.home }));
+}
+
+function canStartBeforePause({ guest, need }: AwayGuest, situation: Situation): boolean {
+  return guest.lock === undefined && !isLost(situation, guest.vmid) && (need === 'start' || findDuePhase(guest, situation) !== undefined);
+}
+
+function listChangesBeingStarted(step: MoveGuestsBackStep, situation: Situation): readonly TemporaryGuestChange[] {
+  const operations = listAwaitedOperations(situation);
+  return listChangesToRevert(step, situation).filter(
+    (change) => needsOnlyStart(change) && operations.some(({ vmid }) => vmid === change.vmid),
+  );
+}
+
+function listStartingGuests(step: MoveGuestsBackStep, ready: readonly AwayGuest[], situation: Situation): readonly GuestFacts[] {
+  const changes = [...ready.flatMap(({ change, need }) => (need === 'start' ? [change] : [])), ...listChangesBeingStarted(step, situation)];
+  return situation.observed.cluster().guests.filter((guest) => changes.some(({ vmid }) => vmid === guest.vmid));
+}
+
+/**
+ * A guest stays stopped while the shutdown of the server that has its disks is open, however long that takes.
+ *
+ * @returns `undefined` if the guest does not have to wait.
+ */
+function waitForStorage(
+  { guest, need }: AwayGuest,
+  { cluster, away }: ReturnProgress,
+  situation: Situation,
+): readonly GuestAction[] | undefined {
+  if (need !== 'start' && need !== 'ha-state') return undefined;
+  const server = findStoppingServer(guest, situation);
+  if (server !== undefined && away.some((other) => other.guest === server)) return [];
+  if (server !== undefined) {
+    const title = formatGuestTitle(server);
+    const advice = `shut ${title} down or restart it, and then resume the run or start this guest on ${guest.node}; start it sooner only if you know that ${title} has ignored the request`;
+    return [
+      rememberGuest(guest.vmid, { outcome: { kind: 'skipped', why: `its disks are on ${title}, which may still shut down`, advice } }),
+    ];
+  }
+  if (!needsUnavailableSharedStorage(guest, cluster) || isBlockedFor(situation, guest.vmid, storageTimeoutMs)) return undefined;
+  return markBlocked(situation, guest.vmid);
+}
+
+function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFreeSlot: boolean, situation: Situation): GuestDecision {
+  const { run, memory, nowMs } = situation;
+  const operations = listActiveGuestMoves(run);
+  const guests = away.map(({ guest }) => guest);
+  const titles = [...new Set([...guests.map(formatGuestTitle), ...operations.map(({ title }) => title)])].sort();
+  const nextNode = findNextNode(step, run);
+  // A refresh cannot help a guest whose node is offline.
+  const isAnyBlocked = listChangesToRevert(step, situation).some(
+    ({ vmid, home }) =>
+      getAttempts(situation, vmid).blockedSinceMs !== undefined && cluster.nodes.some(({ name, online }) => name === home && online),
+  );
+  const isRefreshDue = isAnyBlocked && nowMs - (memory.clusterReadAtMs ?? memory.beganAtMs) >= clusterRefreshIntervalMs;
+  return {
+    actions: [
+      ...(nextNode !== undefined && operations.length > 0 ? [{ kind: 'prefetch-drain', node: nextNode } as const] : []),
+      ...(isRefreshDue ? ([{ kind: 'remember', update: { clusterReadAtMs: nowMs } }, { kind: 'refresh-cluster' }] as const) : []),
+    ],
+    outcome: {
+      kind: 'waiting',
+      waitingFor: [
+        ...(titles.length === 0 ? [] : [`not back yet: ${titles.join(', ')}`]),
+        ...(unsettled === undefined ? [] : [unsettled.seen]),
+      ].join('; '),
+      progress: [titles, unsettled?.progress],
+      queue: { guests, hasIdleGuests: guests.some((guest) => !operations.some(({ vmid }) => vmid === guest.vmid)), hasFreeSlot },
+      ...(unsettled === undefined ? { result: buildStepResult(step.node, situation) } : {}),
+    },
+  };
+}
+
+export function findNextNode(step: MoveGuestsBackStep, { plan, nodesDone }: RunState): string | undefined {
+  return plan?.tracks.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
+}

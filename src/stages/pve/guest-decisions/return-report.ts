@@ -1,0 +1,110 @@
+/** Reports the guests that a return could not move back or start, and decides whether the run may continue. */
+import { listActiveGuestMoves, listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { formatRevertCommand, isReportedAsStopping, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { findUnsettledHaState } from '../discovery/ha-settled.ts';
+import type { GuestAction, WaitingOutcome } from './actions.ts';
+import { buildStepResult } from './ha-evacuation.ts';
+import { findNextNode } from './return-guests.ts';
+import { listChangesToRevert } from './return-review.ts';
+import { formatLogHint, getAttempts, type Situation, type StepMemory } from './situation.ts';
+import { isAtOrAfter } from '../../../model/time/age.ts';
+
+/** @param unfinished - What the step was waiting for, if it has timed out. */
+export function reportStrandedGuests(
+  step: MoveGuestsBackStep,
+  unfinished: WaitingOutcome | undefined,
+  situation: Situation,
+): readonly GuestAction[] {
+  return listChangesToRevert(step, situation).map((change) => {
+    const { outcome } = getAttempts(situation, change.vmid);
+    const why = outcome?.kind === 'skipped' ? outcome.why : (unfinished?.waitingFor ?? 'the guest was not moved back to its original node');
+    const lock = unfinished?.queue?.guests.find(({ vmid }) => vmid === change.vmid)?.lock;
+    const stays = lock === undefined ? why : `it is locked (${lock}), and the lock was not released in time`;
+    const next = (outcome?.kind === 'skipped' ? outcome.advice : undefined) ?? formatAdvice(change, lock, situation);
+    const what = `${describePlace(change)}: ${stays}`;
+    return { kind: 'journal', event: { type: 'warned', subject: change.title, what, stays, next } };
+  });
+}
+
+function describePlace(change: TemporaryGuestChange): string {
+  if (isReportedAsStopping(change)) return `may still shut down on ${getLastKnownNode(change)}`;
+  if (change.kind === 'ha-moved') return `did not return to ${change.home}`;
+  return change.kind === 'guest-moved' ? `remains on ${change.to}` : `is still stopped on ${change.home}`;
+}
+
+function getLastKnownNode(change: TemporaryGuestChange): string {
+  if (change.kind === 'guest-moved') return change.to;
+  return (change.kind === 'guest-stopped' ? change.on : undefined) ?? change.home;
+}
+
+/** Only the administrator may remove a lock. */
+function formatAdvice(change: TemporaryGuestChange, lock: string | undefined, situation: Situation): string {
+  const { kind, vmid, home } = change;
+  const action = kind === 'guest-moved' ? `migrate it to ${home} manually` : `start it on ${home} manually`;
+  const remedy = kind === 'ha-moved' ? formatRevertCommand(change) : action;
+  if (lock !== undefined) {
+    const node = kind === 'ha-moved' ? 'its node' : getLastKnownNode(change);
+    return `check that no task is using the guest, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid })}; then ${remedy}`;
+  }
+  if (isReportedAsStopping(change)) return formatRevertCommand(change);
+  return `${remedy} once the cause is fixed${formatLogHint(situation, vmid, kind === 'ha-moved' ? 'ha' : 'ours')}`;
+}
+
+/** A missing ISO image or disk concerns only one guest, and does not mean that the node is broken (`activate_volume` in PVE::Storage::Plugin). */
+const missingVolumePattern = /volume '[^']+' does not exist/;
+
+/** Lists the guests that failed to start on the node for a reason that may affect other guests too. */
+export function listFailedGuestStarts(
+  run: Pick<RunState, 'guests'>,
+  node: string,
+  attempts: StepMemory['guests'],
+): readonly { readonly vmid: number; readonly title: string; readonly why: string }[] {
+  return [...attempts].flatMap(([vmid, { outcome }]) => {
+    if (outcome?.kind !== 'skipped' || missingVolumePattern.test(outcome.why)) return [];
+    const last = listMovesOfGuest(run, vmid)
+      .filter(({ how, from }) => how === 'start' && from === node)
+      .at(-1);
+    return last?.end === 'stayed' && last.begun !== false ? [{ vmid, title: last.title, why: outcome.why }] : [];
+  });
+}
+
+/** The run pauses if guests do not start on a patched node, because the same packages could break the next node too. */
+export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
+  const { id, node } = step;
+  const nextNode = findNextNode(step, situation.run);
+  const failed = listFailedGuestStarts(situation.run, node, situation.memory.guests);
+  const [first] = failed;
+  if (nextNode === undefined || id !== buildNodeStepId(node, 'return') || first === undefined) return undefined;
+  const [does, they] = failed.length === 1 ? ['does', 'it is'] : ['do', 'they are'];
+  return new PauseError('guest.lost', {
+    what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
+    seen: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
+    next: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
+  });
+}
+
+/**
+ * Returns whether every guest is home or has been reported, without changing anything.
+ *
+ * @param settled - The result of this process's return, if the HA manager had settled by then.
+ */
+export function assessReturn(step: MoveGuestsBackStep, settled: StepProbeResult | undefined, situation: Situation): StepProbeResult {
+  const { run } = situation;
+  const state = run.steps.get(step.id);
+  const reports =
+    state === undefined || state.status === 'waiting'
+      ? []
+      : run.warnings.filter(({ atMs, stays }) => stays !== undefined && isAtOrAfter(situation.timeline, atMs, state.startedAtMs));
+  const isReported = ({ title }: TemporaryGuestChange): boolean => reports.some(({ subject }) => subject === title);
+  const titles = [...listActiveGuestMoves(run), ...listChangesToRevert(step, situation).filter((change) => !isReported(change))].map(
+    ({ title }) => title,
+  );
+  if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
+  if (settled !== undefined) return settled;
+  const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().snapshot);
+  return unsettled === undefined ? buildStepResult(step.node, situation) : { yes: false, seen: unsettled.seen, again: true };
+}

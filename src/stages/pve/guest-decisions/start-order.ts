@@ -1,0 +1,63 @@
+/** Decides the order in which guests leave, stop and start. */
+import type { Config } from '../../../config/sections/top-level.ts';
+import { getStorageDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+
+export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {
+  const getBytes = (guest: GuestFacts): number => valueOrDefault(getRequiredMemoryBytes(guest), Infinity);
+  return [...guests].sort((a, b) => getBytes(b) - getBytes(a) || a.vmid - b.vmid);
+}
+
+/**
+ * Returns whether the guest may be evacuated now. A migration can start at any time. A shutdown waits until all migrations are done and all
+ * guests with a later start order have stopped, because those guests may depend on this one.
+ *
+ * @param remaining All guests that still run on the node, including those that are being moved.
+ */
+export function isGuestReadyToEvacuate(
+  guest: GuestFacts,
+  remaining: readonly GuestFacts[],
+  cluster: ClusterState,
+  config: Config,
+): boolean {
+  if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
+  return remaining.every((other) => {
+    if (other.vmid === guest.vmid) return true;
+    const method = chooseEvacuationMethod(other, cluster, config);
+    return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other, remaining, cluster));
+  });
+}
+
+/**
+ * Returns whether no other guest has to start before this one.
+ *
+ * @param others The guests that are waiting to start or are starting.
+ */
+export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
+  return others.every((other) => !startsBefore(other, guest, others, cluster));
+}
+
+/**
+ * Returns whether `first` must start before `second`. A guest that serves storage starts before the guests that use it, regardless of their
+ * `startup` order.
+ */
+function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], cluster: ClusterState): boolean {
+  const deeperBy = getStorageDependencyDepth(second, all, cluster) - getStorageDependencyDepth(first, all, cluster);
+  return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
+}
+
+/** Returns whether the guest needs a shared storage that no node can reach, as happens until the storage server has booted. */
+export function needsUnavailableSharedStorage(guest: GuestFacts, { storages }: ClusterState): boolean {
+  return listRequiredStorages(guest).some((storage) => {
+    const rows = valueOrDefault(storages, []).filter((row) => row.storage === storage);
+    return rows.length > 0 && rows.every(({ shared, available }) => shared && !available);
+  });
+}
+
+/** A guest with no start order, or with an unreadable configuration, starts last. */
+function getStartOrder({ config }: GuestFacts): number {
+  return (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
+}
