@@ -11,7 +11,7 @@ interface CorosyncWorld extends SimHosts {
   readonly clustered: boolean;
   readonly pmxcfs: { touchMembers(): void };
   readonly ha: { scheduleRound(): void };
-  readonly boot: { afterRejoin(node: SimNode, cause?: 'joined' | 'quorum'): void };
+  readonly boot: { afterRejoin(node: SimNode): void };
 }
 
 /** The cluster as one node sees it. */
@@ -164,7 +164,7 @@ export class SimCorosync {
     const { quorate, total, needed } = this.partition;
     if (quorate === this.#quorate || !this.#world.clustered) return;
     this.#quorate = quorate;
-    if (quorate) for (const node of this.#world.nodes) if (node.joined && node.power === 'up') this.#world.boot.afterRejoin(node, 'quorum');
+    if (quorate) for (const node of this.#world.nodes) if (node.joined && node.power === 'up') this.#world.boot.afterRejoin(node);
     this.#world.log.record({ type: 'quorum', quorate, votes: total, needed });
   }
 }

@@ -154,10 +154,10 @@ export class BootSimulator {
   }
 
   /** Starts the `onboot` guests as pve-guests does. It needs quorum, so it is called again if quorum comes later. */
-  afterRejoin(node: SimNode, cause: 'joined' | 'quorum' = 'joined'): void {
+  afterRejoin(node: SimNode): void {
     const world = this.#world;
     const { bootId } = node;
-    world.ha.nodeBack(node, cause === 'joined' || node.onBootStartedInBootId !== bootId);
+    world.ha.nodeBack(node, node.onBootStartedInBootId !== bootId);
     // This happens once per boot. A node that only lost its network has nothing to start.
     if (node.onBootStartedInBootId === bootId || !world.corosync.quorate(node)) return;
     node.onBootStartedInBootId = bootId;

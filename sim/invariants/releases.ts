@@ -1,16 +1,21 @@
 /** The invariant for clusters whose nodes run different releases of Proxmox VE. */
 import { getFaultEffect } from '../world/events.ts';
-import type { RunHistory } from './history.ts';
+import { isInMaintenance, type RunHistory } from './history.ts';
 
 /**
  * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
  * So is the manager's recovery of a guest that a power failure has stopped, because the run has no part in it.
+ *
+ * The manual names one more case. A node that boots before it is empty needs its LRM, whose start may draw guests back for a moment.
  */
-export function checkNoMoveToOlderRelease({ facts, world }: Pick<RunHistory, 'facts' | 'world'>): string | undefined {
+export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHistory, 'facts' | 'journal' | 'world'>): string | undefined {
   const releases = new Map(world.nodes.map(({ name, spec }) => [name, spec.pve ?? 9]));
   const manualTargets = new Map<number, string>();
   const stoppedByPowerLoss = new Set<number>();
-  for (const { event } of facts) {
+  const bootedDuringDrain = new Set<string>();
+  const drawnBack = new Map<number, string>();
+  for (const [index, { event }] of facts.entries()) {
+    if (event.type === 'node.up' && isBeingEmptied(event.node, index, journal)) bootedDuringDrain.add(event.node);
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
@@ -21,8 +26,21 @@ export function checkNoMoveToOlderRelease({ facts, world }: Pick<RunHistory, 'fa
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
     const isManaged = world.guests.find(event.vmid)?.ha !== undefined;
     if (isManaged && stoppedByPowerLoss.has(event.vmid)) continue;
+    if (isManaged && bootedDuringDrain.has(event.to) && isBeingEmptied(event.to, index, journal)) {
+      drawnBack.set(event.vmid, event.to);
+      continue;
+    }
+    if (drawnBack.get(event.vmid) === event.from && isBeingEmptied(event.from, index, journal)) continue;
     const [from, to] = [releases.get(event.from) ?? 9, releases.get(event.to) ?? 9];
     if (to < from) return `${event.title} was migrated from ${event.from} (release ${from}) to ${event.to} (release ${to})`;
   }
   return undefined;
+}
+
+function isBeingEmptied(node: string, factIndex: number, journal: RunHistory['journal']): boolean {
+  const steps = [`pve/${node}/maintenance-on`, `pve/${node}/drain`];
+  const last = journal
+    .flatMap(({ at, event }) => (at <= factIndex && event.type === 'step.done' && steps.includes(event.step) ? [event.step] : []))
+    .at(-1);
+  return isInMaintenance(journal, factIndex, node) && last !== `pve/${node}/drain`;
 }

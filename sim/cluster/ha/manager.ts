@@ -111,7 +111,7 @@ export class SimHaManager {
     this.scheduleRound();
   }
 
-  /** @param mayRestartLrm False if the node has stayed in the cluster and only regains quorum, so that its LRM keeps its mode. */
+  /** @param mayRestartLrm False if the node has only regained its network or quorum, so that its LRM has kept running. */
   nodeBack(node: SimNode, mayRestartLrm: boolean): void {
     const haNode = this.node(node.name);
     haNode.shutDownCleanly = false;
