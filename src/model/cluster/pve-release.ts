@@ -18,6 +18,8 @@ export function hasMixedPveReleases({ nodes }: Pick<ClusterState, 'nodes'>): boo
   return new Set(nodes.map(getPveRelease).flatMap((release) => (release.known ? [release.value] : []))).size > 1;
 }
 
+export const newestPveRelease = 9;
+
 /** The first kernel version of each major release. */
 const firstKernelByRelease: Readonly<Record<number, string>> = { 9: '6.14.8' };
 

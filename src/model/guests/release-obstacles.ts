@@ -4,7 +4,7 @@
  */
 import { getNodeOrThrow, type ClusterState } from '../cluster/cluster-state.ts';
 import type { NodeFacts } from '../cluster/node.ts';
-import { getPveRelease, hasMixedPveReleases, isAwaitingReleaseReboot } from '../cluster/pve-release.ts';
+import { getPveRelease, hasMixedPveReleases, isAwaitingReleaseReboot, newestPveRelease } from '../cluster/pve-release.ts';
 import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaTargetNodes } from './ha-rules.ts';
@@ -50,6 +50,8 @@ export interface NodeInMaintenance {
   readonly lastKnownRelease?: number | undefined;
   /** True if the HA manager may not have seen the request for maintenance yet. */
   readonly isRequestQueued?: boolean;
+  /** True for `proxroll drain`, which also runs while releases differ. The only upgraded node may then be one that cannot be queried. */
+  readonly isManual?: boolean;
 }
 
 /** Returns whether the releases of the nodes would forbid a move from any other node to the node in maintenance. */
@@ -57,9 +59,11 @@ export function mayHaFailbackBeForbidden(maintenance: NodeInMaintenance, cluster
   return listForbiddenSources(maintenance, cluster).size > 0;
 }
 
-function listForbiddenSources({ node, lastKnownRelease }: NodeInMaintenance, cluster: ClusterState): ReadonlySet<string> {
+function listForbiddenSources({ node, lastKnownRelease, isManual }: NodeInMaintenance, cluster: ClusterState): ReadonlySet<string> {
   const target = getNodeOrThrow(cluster, node);
+  const release = valueOrDefault(getPveRelease(target), lastKnownRelease ?? newestPveRelease);
   const isForbidden = (source: NodeFacts): boolean => {
+    if (isManual === true && release < newestPveRelease && !getPveRelease(source).known) return true;
     if (!getPveRelease(target).known && lastKnownRelease !== undefined) return valueOrDefault(getPveRelease(source), 0) > lastKnownRelease;
     return (hasMixedPveReleases(cluster) || isAwaitingReleaseReboot(target)) && findReleaseObstacles(source, target).length > 0;
   };

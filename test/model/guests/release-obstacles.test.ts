@@ -110,6 +110,15 @@ test('HA failback: goes by the last known release of a node that cannot be queri
   assert.deepEqual([count(8), count(9)], [1, 0]);
 });
 
+test('HA failback: during a manual drain, a node that cannot be queried may be on release 9', () => {
+  const state = ha([service('vm:101', 'pve2', away)], { pve1: { state: 'maintenance' }, pve2: {} });
+  const count = (home: NodeFacts, isManual: boolean) => {
+    const cluster = clusterState({ nodes: [home, unknown('pve2')], guests: [managed('pve2')], ha: knownValue(state) });
+    return listForbiddenHaFailbacks({ node: 'pve1', isManual }, cluster).length;
+  };
+  assert.deepEqual([count(on8('pve1'), true), count(on8('pve1'), false), count(node('pve1'), true)], [1, 0, 0]);
+});
+
 test('suspends HA for one or several guests with one command line', () => {
   assert.equal(formatHaIgnoreCommands([guest(101)]), 'ha-manager set vm:101 --state ignored');
   assert.equal(

@@ -64,16 +64,23 @@ export function isHeldInHaMaintenance(node: string, cluster: ClusterState, conte
 }
 
 function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: boolean): NodeInMaintenance | undefined {
-  const { loans, waves } = context.state();
+  const { loans, waves, manualNode } = context.state();
   if (!loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
   const version = waves.find(({ wave }) => wave === `before:${node}`)?.before?.pveVersion;
-  return { node, isRequestQueued, lastKnownRelease: version === undefined ? undefined : getMajorVersion(version) };
+  return {
+    node,
+    isRequestQueued,
+    isManual: node === manualNode,
+    lastKnownRelease: version === undefined ? undefined : getMajorVersion(version),
+  };
 }
 
 function describeFailbackRemedy(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): string {
   const target = getNodeOrThrow(cluster, node);
   const upgrade = isAwaitingReleaseReboot(target) ? `reboot ${node}` : `upgrade and reboot ${node}`;
-  const repair = getPveRelease(target).known ? upgrade : `bring ${node} back online and finish its upgrade`;
+  const unreachable = [...new Set(failbacks.map(({ from }) => from))].filter((name) => !getPveRelease(getNodeOrThrow(cluster, name)).known);
+  const repairTarget = getPveRelease(target).known ? upgrade : `bring ${node} back online and finish its upgrade`;
+  const repair = unreachable.length === 0 ? repairTarget : `make ${formatTruncatedList(unreachable)} reachable again`;
   const commands = formatHaIgnoreCommands(failbacks.map(({ guest }) => guest));
   return `${repair}, or suspend HA for ${failbacks.length === 1 ? 'the guest' : 'the guests'} (${commands})`;
 }
