@@ -3,7 +3,7 @@
  * frozen or disconnected fails in the same way. When the agent is killed its calls never settle, so no `catch` or `finally`
  * runs.
  */
-import { limitConcurrentGuestCommands, limitConcurrentPvesh } from '../../src/ports/semaphore.ts';
+import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../src/ports/semaphore.ts';
 import {
   ShellError,
   type CommandResult,
@@ -164,7 +164,7 @@ export function createSimShell(world: World, { ownNode, hooks = [], getSshPort =
     runAll: (host, commands) => call(host, commands),
     disconnect: () => Promise.resolve(),
   };
-  const shell = limitConcurrentGuestCommands(limitConcurrentPvesh(all));
+  const shell = limitConcurrentGuestCommands(limitConcurrentPerlTools(all));
 
   return {
     ...shell,

@@ -1,5 +1,5 @@
 /** A semaphore, and shell wrappers that use it to limit how many expensive commands run at once. */
-import type { ShellCommand, Host, Shell } from './shell.ts';
+import type { Argv, ShellCommand, Host, Shell } from './shell.ts';
 
 export interface Semaphore {
   /**
@@ -33,13 +33,19 @@ export function createSemaphore(size: number): Semaphore {
 }
 
 /**
- * Limits how many commands run at once, because each Proxmox VE command-line tool loads the whole API, at a measured cost of 137 MB of
- * memory and one second of CPU time. A command's timeout starts only when the command gets a slot.
+ * Limits how many calls run at once. A command's timeout starts only when the command gets a slot.
  *
- * @param getSemaphore - Returns the semaphore for a call, or `undefined` if the call is not limited.
+ * @param getQueue - Names the queue of a call, or returns `undefined` if the call is not limited. Each queue has `size` slots.
  */
-function withConcurrencyLimit(inner: Shell, getSemaphore: (host: Host, commands: readonly ShellCommand[]) => Semaphore | undefined): Shell {
-  const runWithSlot = async <T>(semaphore: Semaphore, run: () => Promise<T>): Promise<T> => {
+function withConcurrencyLimit(
+  inner: Shell,
+  size: number,
+  getQueue: (host: Host, commands: readonly ShellCommand[]) => string | undefined,
+): Shell {
+  const semaphores = new Map<string, Semaphore>();
+  const runWithSlot = async <T>(queue: string, run: () => Promise<T>): Promise<T> => {
+    const semaphore = semaphores.get(queue) ?? createSemaphore(size);
+    semaphores.set(queue, semaphore);
     const release = await semaphore.acquire();
     try {
       return await run();
@@ -47,30 +53,39 @@ function withConcurrencyLimit(inner: Shell, getSemaphore: (host: Host, commands:
       release();
     }
   };
-  const runLimited = <T>(semaphore: Semaphore | undefined, run: () => Promise<T>): Promise<T> =>
-    semaphore === undefined ? run() : runWithSlot(semaphore, run);
+  const runLimited = <T>(queue: string | undefined, run: () => Promise<T>): Promise<T> =>
+    queue === undefined ? run() : runWithSlot(queue, run);
   return {
-    run: (host, command) => runLimited(getSemaphore(host, [command]), () => inner.run(host, command)),
-    runAll: (host, commands) => runLimited(getSemaphore(host, commands), () => inner.runAll(host, commands)),
+    run: (host, command) => runLimited(getQueue(host, [command]), () => inner.run(host, command)),
+    runAll: (host, commands) => runLimited(getQueue(host, commands), () => inner.runAll(host, commands)),
     disconnect: (host) => inner.disconnect(host),
   };
 }
 
-/** Allows at most two concurrent `pvesh` commands, all of which run on the local node. */
-export function limitConcurrentPvesh(inner: Shell): Shell {
-  const semaphore = createSemaphore(2);
-  return withConcurrencyLimit(inner, ({ own }, commands) =>
-    own && commands.some(({ argv }) => argv[0] === 'pvesh') ? semaphore : undefined,
-  );
+const perlToolPattern = /^(qm|pct|ha-manager|pve[a-z0-9-]+)$/;
+/** These programs may start a command from their arguments as a child. `systemd-run` is not one of them: its command is a child of systemd. */
+const wrappers: readonly string[] = ['env', 'timeout', 'perl'];
+
+/** Returns the Perl tool that the command may start, with its subcommand, such as `qm status`. */
+function findPerlTool(argv: Argv): string | undefined {
+  const index = argv.findIndex((word) => perlToolPattern.test(word));
+  return index === 0 || (index > 0 && wrappers.includes(argv[0])) ? argv.slice(index, index + 2).join(' ') : undefined;
 }
 
-/** Allows at most four concurrent `pct exec` or `qm guest exec` commands per node. */
+/**
+ * Runs one of Proxmox VE's Perl tools at a time on the local node, because each loads the whole API into more than 100 MB of memory.
+ * Anything that takes long has to run in a transient unit instead.
+ *
+ * The subcommands take turns, so that a query for each of a hundred guests does not delay a guest that is waiting to be started.
+ */
+export function limitConcurrentPerlTools(inner: Shell): Shell {
+  const findLocalTool = ({ own }: Host, commands: readonly ShellCommand[]): string | undefined =>
+    own ? commands.map(({ argv }) => findPerlTool(argv)).find((tool) => tool !== undefined) : undefined;
+  const oneTool = withConcurrencyLimit(inner, 1, (host, commands) => (findLocalTool(host, commands) === undefined ? undefined : 'all'));
+  return withConcurrencyLimit(oneTool, 1, findLocalTool);
+}
+
+/** Allows at most four concurrent commands in the guests of each node. */
 export function limitConcurrentGuestCommands(inner: Shell): Shell {
-  const semaphore = new Map<string, Semaphore>();
-  return withConcurrencyLimit(inner, ({ through }) => {
-    if (through === undefined) return undefined;
-    const found = semaphore.get(through.node.name) ?? createSemaphore(4);
-    semaphore.set(through.node.name, found);
-    return found;
-  });
+  return withConcurrencyLimit(inner, 4, ({ through }) => through?.node.name);
 }

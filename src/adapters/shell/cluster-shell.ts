@@ -1,5 +1,5 @@
 /** Routes each command to the right shell for its host (local, SSH or guest), and reports it for the debug log. */
-import { limitConcurrentGuestCommands, limitConcurrentPvesh } from '../../ports/semaphore.ts';
+import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../ports/semaphore.ts';
 import { ShellError, type CommandResult, type ShellCommand, type CommandLogEntry, type Host, type Shell } from '../../ports/shell.ts';
 import type { Clock } from '../../ports/clock.ts';
 
@@ -14,7 +14,7 @@ interface ClusterShellOptions {
 }
 
 export function createClusterShell({ local, ssh, guests, machineSsh = guests, clock, onCommand }: ClusterShellOptions): Shell {
-  const limitedLocal = limitConcurrentPvesh(local);
+  const limitedLocal = limitConcurrentPerlTools(local);
   const limitedGuests = limitConcurrentGuestCommands(guests);
   const chooseShell = ({ own: isOwn, through, ssh: sshTarget }: Host): Shell => {
     if (sshTarget !== undefined) return machineSsh;

@@ -109,7 +109,7 @@ export function createGuestShell(
     const deadlineMs = request.deadlineMs + toolOverheadMs;
     const command = (argv: Argv): ShellCommand => ({
       ...rest,
-      argv: node.own ? wrapToRunOutsideSandbox(argv, getRemoteTimeoutS(deadlineMs)) : argv,
+      argv: wrapInUnitIfLocal(node, argv, deadlineMs),
       deadlineMs,
     });
     const hasStarted = (result: CommandResult | undefined) => result?.stdout.includes(`${mark} 0\n`) === true;
@@ -136,10 +136,18 @@ export function createGuestShell(
     if (outcome === undefined) {
       const options = ['--timeout', `${Math.ceil(deadlineMs / 1000)}`, ...(stdin === undefined ? [] : ['--pass-stdin', '1'])];
       const input = stdin === undefined ? {} : { stdin };
-      const argv: Argv = ['qm', 'guest', 'exec', `${vmid}`, ...options, '--', ...guestArgv];
-      outcome = parseQmGuestExec(
-        await runOnNode(node, { argv, effect, deadlineMs: deadlineMs + toolOverheadMs, maxOutputBytes: 4 * maxOutputBytes, ...input }),
-      );
+      const argv = wrapInUnitIfLocal(node, ['qm', 'guest', 'exec', `${vmid}`, ...options, '--', ...guestArgv], deadlineMs + toolOverheadMs);
+      const result = await runOnNode(node, {
+        argv,
+        effect,
+        deadlineMs: deadlineMs + toolOverheadMs,
+        maxOutputBytes: 4 * maxOutputBytes,
+        ...input,
+      });
+      // qm explains every refusal. Its unit fails silently if qm is killed, possibly after the command has started.
+      if (node.own && result.stdout === '' && result.stderr === '')
+        throw createError(host, request, 'no-answer', `qm ended without a result (exit code ${result.exitCode})`);
+      outcome = parseQmGuestExec(result);
       if (outcome.kind === 'ended') needsPveTool.add(accessKey);
     }
     switch (outcome.kind) {
@@ -227,6 +235,14 @@ export function createGuestShell(
     runAll: (host, commands) => runAllCommandsInBatches(commands, (remaining) => runBatch(host, remaining)),
     disconnect: () => Promise.resolve(),
   };
+}
+
+/**
+ * On the local node, a guest is entered from a transient unit. The service's sandbox forbids entering a container, and `pct` or `qm` may
+ * take too long to run as proxroll's one Perl tool (`limitConcurrentPerlTools`).
+ */
+function wrapInUnitIfLocal({ own }: Host, argv: Argv, deadlineMs: number): Argv {
+  return own ? wrapToRunOutsideSandbox(argv, getRemoteTimeoutS(deadlineMs)) : argv;
 }
 
 function createNotStartedError(host: Host, argv: Argv, { stdout, stderr }: CommandResult): ShellError {

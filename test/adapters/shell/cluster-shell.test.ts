@@ -69,7 +69,7 @@ test('logs why a command gave no result and rethrows the error', async () => {
   );
 });
 
-test('runs at most two pvesh processes on the local node, and frees the slot of a failed one', async () => {
+test('runs one pvesh process at a time on the local node, and frees the slot of a failed one', async () => {
   const active = new Map([true, false].map((isOwn) => [isOwn, { now: 0, most: 0 }]));
   const counted: Shell = {
     run: async ({ own: isOwn }, { argv }) => {
@@ -95,7 +95,7 @@ test('runs at most two pvesh processes on the local node, and frees the slot of 
     ...['get', 'get', 'get', 'get'].map((word) => cluster.run(other, ask(word))),
   ]);
   assert.equal(asked.filter(({ status }) => status === 'fulfilled').length, 9);
-  assert.deepEqual([active.get(true)?.most, active.get(false)?.most], [2, 4]);
+  assert.deepEqual([active.get(true)?.most, active.get(false)?.most], [1, 4]);
 });
 
 test('never more than four guests of a node are asked at once, and no node waits for another', async () => {

@@ -171,6 +171,26 @@ test('enters a container on the local node from a separate unit, outside the ser
   }
 });
 
+test('runs qm guest exec on the local node in a separate unit, with its input', async () => {
+  const asked: ShellCommand[] = [];
+  const own = createGuestShell(
+    (_host, command) => {
+      asked.push(command);
+      return Promise.resolve({ exitCode: 1, stdout: '', stderr: '', tookMs: 1 });
+    },
+    createSystemRandom(),
+    clock,
+  );
+  const through = { node: { name: 'pve1', own: true }, kind: 'qemu', vmid: 105 } as const;
+  // A unit that was killed prints nothing, and the command in the guest may have run.
+  await assert.rejects(own.run({ ...vm, through }, { ...reads('cat'), stdin: 'input' }), { kind: 'no-answer' });
+  assert.match(
+    asked[1]?.argv.join(' ') ?? '',
+    /^systemd-run --pipe --wait --quiet --collect --property=RuntimeMaxSec=\d+ -- qm guest exec 105 --timeout \d+ --pass-stdin 1 -- env /,
+  );
+  assert.match(asked[1]?.stdin ?? '', /input$/);
+});
+
 test('real apt and dpkg answer the package queries in a guest as they do on a node', async () => {
   for (const host of [container, vm]) {
     const { pending, audit, release, held } = await runQueries(
