@@ -87,7 +87,7 @@ type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
 /**
  * Reads a node's facts in three round trips. The first one reads only the node's clock, because any slower query in the same call would
- * distort the measured clock offset. The other two run in parallel.
+ * distort the measured clock offset. The other two run in parallel. So do the queries for optional software, which follow them.
  *
  * @returns The facts, or the reason why the node is unreachable. An unreachable node does not throw, so that the other nodes are still
  * reported.
@@ -161,11 +161,23 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
   } = rest;
   const uptimeS = mapQueryResult(upFor, ({ programsS }) => programsS);
   const changed = listPackagesNeedingRestart(installTimes, hostMs, upFor);
+  const isInstalled = (name: string) => installed.known && installed.value[name] !== undefined;
+  const hasFastReboot = getConfiguredRebootMethod(target.host.name, config) !== 'normal';
+  const [upgrades, dkms, redundancy, competitors, restarts, fastRestarts, backupServer, unattended] = await Promise.all([
+    readSelectedUpgrades(target, results, config, { clock, store }),
+    readDkmsModuleFacts(target, installed),
+    readStorageRedundancyFacts(target, redundancySystems, config),
+    proxpatchFile.then((file) => readCompetingServiceFacts(target, competingServices, file)),
+    readNeedrestart(target, installed, changed),
+    hasFastReboot ? readFastRestartFacts(target, store, results) : undefined,
+    isInstalled(backupServerPackage) ? runQueries(target, { serverTasks: backupServerTasksQuery }) : {},
+    isInstalled(unattendedUpgradesPackage) ? isUnattendedUpgradesActive(target) : undefined,
+  ]);
   return {
     ...facts,
     uptimeS,
     repositories: fetched.known ? mapQueryResult(configured, (all) => mergeConfiguredAndFetchedRepositories(all, fetched.value)) : fetched,
-    ...(await readSelectedUpgrades(target, results, config, { clock, store })),
+    ...upgrades,
     kernel: buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry }),
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors: mergeKernelErrors(facts.kernelErrors, kernelBuffer),
@@ -173,16 +185,11 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     tasks: filterTasksSinceBoot(active, hostMs, uptimeS),
     backups: buildBackupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
-    ...omitUndefined({ dkms: await readDkmsModuleFacts(target, installed) }),
-    ...(await readStorageRedundancyFacts(target, redundancySystems, config)),
-    ...(await readCompetingServiceFacts(target, competingServices, await proxpatchFile)),
-    ...(await readNeedrestart(target, installed, changed)),
-    ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
-      ? {}
-      : { fastRestarts: await readFastRestartFacts(target, store, results) }),
-    ...(installed.known && installed.value[backupServerPackage] !== undefined
-      ? await runQueries(target, { serverTasks: backupServerTasksQuery })
-      : {}),
+    ...omitUndefined({ dkms, fastRestarts, unattended }),
+    ...redundancy,
+    ...competitors,
+    ...restarts,
+    ...backupServer,
     rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
     // An expired hold is ignored. So is the hold of a node in manual maintenance, which would keep its own guests from returning.
     hold:
@@ -193,9 +200,6 @@ async function observeFacts(target: HostShell, config: Config, { clock, store }:
     ...(installed.known ? { hasCephServerPackages: installed.value['ceph-base'] !== undefined } : {}),
     // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
     pveVersion: getPveVersion(installed),
-    ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined
-      ? { unattended: await isUnattendedUpgradesActive(target) }
-      : {}),
     clockOffsetMs: offset,
   };
 }

@@ -21,8 +21,8 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
     const { config, buildRebootAlert: notBack } = context.runtime;
     // The alert fires only once both the reboot and the rejoin timeouts have passed, which is when the run would have paused.
     const afterS = (config.deadlines.reboot + config.deadlines.rejoin) * 60;
-    for (const peer of peers) {
-      if (await hasGuardTimer(peer, context)) continue;
+    await forEachPeer(peers, async (peer) => {
+      if (await hasGuardTimer(peer, context)) return;
       const messages = notBack?.(context.state(), peer, afterS * 1000);
       const messageFlag = messages === undefined ? {} : { told: true as const };
       await context.record({
@@ -38,11 +38,11 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
         noout: loans.some((change) => change.kind === 'noout' && change.node === node),
         nooutOsds: loans.flatMap((change) => (change.kind === 'noout' && change.node === node ? [change.osds] : []))[0],
       });
-    }
+    });
   },
   probe: async ({ peers }, _remembered, context) => {
-    const missing: string[] = [];
-    for (const peer of peers) if (!(await hasGuardTimer(peer, context))) missing.push(peer);
+    const hasTimer = await Promise.all(peers.map((peer) => hasGuardTimer(peer, context)));
+    const missing = peers.filter((_peer, index) => hasTimer[index] !== true);
     return missing.length === 0
       ? { yes: true, detail: peers.join(', ') }
       : {
@@ -60,18 +60,7 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
 };
 
 export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = {
-  run: async (_step, _remembered, context) => {
-    // One unreachable peer must not prevent the timers on the other peers from being removed.
-    const errors: unknown[] = [];
-    for (const change of listGuards(context)) {
-      try {
-        await removeGuard(change, context);
-      } catch (error) {
-        errors.push(error);
-      }
-    }
-    if (errors.length > 0) throw errors.find((error) => !isTransientError(error)) ?? errors[0];
-  },
+  run: (_step, _remembered, context) => forEachPeer(listGuards(context), (change) => removeGuard(change, context)),
   probe: (_step, _remembered, context) => {
     const left = listGuards(context);
     return Promise.resolve(
@@ -91,6 +80,14 @@ export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = 
     "on those nodes: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
   ),
 };
+
+/** Works on all peers in parallel. One peer's failure does not stop the others, and is thrown only once they have all finished. */
+async function forEachPeer<T>(peers: readonly T[], work: (peer: T) => Promise<void>): Promise<void> {
+  const errors = (await Promise.allSettled(peers.map(work))).flatMap((result): unknown[] =>
+    result.status === 'rejected' ? [result.reason] : [],
+  );
+  if (errors.length > 0) throw errors.find((error) => !isTransientError(error)) ?? errors[0];
+}
 
 async function removeGuard(change: GuardChange, context: RunContext): Promise<void> {
   const shell = getHostShell(context, change.node);
