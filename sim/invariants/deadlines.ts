@@ -132,18 +132,19 @@ function findLateStart(journal: RunHistory['journal'], history: RunHistory): str
   // The operator chooses the time of a drain, so neither the windows nor the run's deadline apply.
   if (began?.event.type === 'run.began' && began.event.manualNode !== undefined) return undefined;
   let beganMs = began?.atMs ?? 0;
-  // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
+  // Pauses do not count towards the run's deadline, and the run may not know how far its clock was set back while its node was down.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
-  let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];
-  for (const { atMs, wallMs, event } of journal) {
+  let [setBackMs, aheadMs, previousAt] = [0, Number.NEGATIVE_INFINITY, 0];
+  for (const { at, atMs, wallMs, by, event } of journal) {
     // A run that is started after a cancellation has its own deadline.
     if (event.type === 'run.began') [beganMs, pausedMs, pausedSinceMs, setBackMs] = [atMs, 0, Number.NaN, 0];
     // A process that could not resume the run logs a second pause.
     if (event.type === 'run.paused' && Number.isNaN(pausedSinceMs)) pausedSinceMs = atMs;
     if (event.type === 'run.resumed' && !Number.isNaN(pausedSinceMs))
       [pausedMs, pausedSinceMs] = [pausedMs + atMs - pausedSinceMs, Number.NaN];
-    setBackMs += Math.max(0, aheadMs - (wallMs - atMs));
-    aheadMs = wallMs - atMs;
+    const hasBooted = history.facts.slice(previousAt, at).some((fact) => fact.event.type === 'node.up' && fact.event.node === by);
+    if (hasBooted) setBackMs += Math.max(0, aheadMs - (wallMs - atMs));
+    [aheadMs, previousAt] = [wallMs - atMs, at];
     if (event.type !== 'steps.planned' || !event.wave.startsWith('before:')) continue;
     const node = event.wave.slice('before:'.length);
     const config = getConfigAt(history, atMs);

@@ -41,6 +41,8 @@ import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../planning/admit-revision.ts';
 import { withDisruptedGuests } from '../planning/disrupted-guests.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
+import { isAtOrAfter } from '../../model/time/age.ts';
+import { readTimeline } from '../journal/timeline.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -101,7 +103,9 @@ function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): bool
 function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
   if (!isReportedAsStopping(change)) return false;
   const { loanedAtMs, nodesDone } = context.state();
-  return nodesDone.some(({ stage, atMs }) => stage !== undefined && atMs > (loanedAtMs[getTemporaryChangeId(change)] ?? 0));
+  const timeline = readTimeline(context);
+  const changedAtMs = loanedAtMs[getTemporaryChangeId(change)] ?? 0;
+  return nodesDone.some(({ stage, atMs }) => stage !== undefined && !isAtOrAfter(timeline, changedAtMs, atMs));
 }
 
 async function refreshMachines(cluster: ClusterState, context: RunContext, forceRefresh: boolean): Promise<void> {
