@@ -4,7 +4,7 @@ import type { GuestOperation } from '../../../model/run/event.ts';
 import { closeChange, rememberGuest, reportLostGuest, skipGuest, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation } from './guest-state.ts';
 import { findOnlineFallbackNode } from './offline-move.ts';
-import { getAttempts, type FailedGuestOperation, type GuestOperationResult, type Situation } from './situation.ts';
+import { getAttempts, isInherited, type FailedGuestOperation, type GuestOperationResult, type Situation } from './situation.ts';
 
 /** How long to wait before retrying a failed move or start whose cause may be temporary. */
 const retryDelayMs = 60_000;
@@ -30,9 +30,8 @@ function decideAfterFailure(
 ): readonly GuestAction[] {
   const { run, config, cachedCluster, nowMs } = situation;
   const { vmid, title, how, from, to } = move;
-  const state = deriveGuestState(situation, vmid);
   // The failure does not count if the guest is down or may still stop, because it must be started in any case.
-  if (stoppedOn !== undefined || (state.state === 'stopping' && state.wasDelivered)) return [];
+  if (stoppedOn !== undefined || mayStillStop(move, situation)) return [];
   const failures = [...getAttempts(situation, vmid).failures, { how, to, why }];
   const wasMoved = findGuestChange(run, vmid)?.kind === 'guest-moved';
   const count = rememberGuest(vmid, { failures });
@@ -56,6 +55,12 @@ function decideAfterFailure(
       ];
     }
   }
+}
+
+/** A return begins no operation while a shutdown is open, so an earlier request only matters for an operation that it has inherited. */
+function mayStillStop(move: GuestMove, situation: Situation): boolean {
+  const state = deriveGuestState(situation, move.vmid);
+  return state.state === 'stopping' && state.wasDelivered && (state.requestedAtMs === move.startedAtMs || isInherited(move, situation));
 }
 
 /**

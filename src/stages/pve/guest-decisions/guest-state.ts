@@ -94,9 +94,9 @@ function findRequestInChange(
   { run, timeline }: GuestJournal,
 ): ShutdownRequest | undefined {
   if (change?.kind !== 'guest-stopped') return undefined;
-  const changedAtMs = run.loanedAtMs[getTemporaryChangeId(change)] ?? 0;
-  if (last !== undefined && isAtOrAfter(timeline, last.startedAtMs, changedAtMs)) return undefined;
-  return { requestedAtMs: change.askedAtMs ?? changedAtMs, node: change.home, wasDelivered: true };
+  const requestedAtMs = change.askedAtMs ?? run.loanedAtMs[getTemporaryChangeId(change)] ?? 0;
+  if (last !== undefined && isAtOrAfter(timeline, last.startedAtMs, requestedAtMs)) return undefined;
+  return { requestedAtMs, node: change.home, wasDelivered: true };
 }
 
 /** `qm` and `pct` stop waiting at their timeout, but the guest continues to shut down, even if a repeated request fails to reach it. */

@@ -11,7 +11,6 @@ import type { TemporaryGuestChange } from '../../../model/run/temporary-change.t
 import { isHaRebalanceOnStartEnabled } from '../clients/ha-scheduler.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
-import { isHaInUse } from '../discovery/node-selectors.ts';
 import { getMigrationOptions } from '../placement/targets.ts';
 import { identifyGuest, recordChange, rememberGuest, skipGuest, startOperation, warn, type GuestAction } from './actions.ts';
 import { findGuestChange } from './guest-state.ts';
@@ -30,8 +29,9 @@ export function restoreHaState(
   situation: Situation,
 ): readonly GuestAction[] {
   const { snapshot: cluster } = situation.observed.cluster();
+  const isHaUnused = cluster.ha.known && cluster.ha.value.kind === 'unused';
   // The HA manager would start the guest on another node while its own is in maintenance.
-  if (guest.ha?.requested === requested || (isHaInUse(cluster) && !acceptsHaServices(home, cluster))) return [];
+  if (guest.ha?.requested === requested || !(isHaUnused || acceptsHaServices(home, cluster))) return [];
   // With `ha-rebalance-on-start`, the HA manager chooses a node for a stopped guest, but leaves a running one where it is.
   if (isHaRebalanceOnStartEnabled(cluster.crs) && !isUp(situation, guest)) return [startOperation(guest, 'start')];
   return [{ kind: 'request-ha-state', guest, state: requested }];

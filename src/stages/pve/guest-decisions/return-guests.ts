@@ -64,7 +64,7 @@ function isNothingToReturn(step: MoveGuestsBackStep, situation: Situation): bool
 }
 
 function finishIfHome({ step: { node }, cluster, away, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
-  if (away.length > 0 || listAwaitedOperations(situation).length > 0 || unsettled !== undefined) return undefined;
+  if (away.length > 0 || listActiveGuestMoves(situation.run).length > 0 || unsettled !== undefined) return undefined;
   const result = buildStepResult(node, situation);
   const waitingFor = getNodeOrThrow(cluster, node).online ? describePendingHaContainerStart(node, situation, 'back') : undefined;
   if (waitingFor === undefined) return end({ kind: 'reached', result });
@@ -172,8 +172,8 @@ function waitForStorage(
 ): readonly GuestAction[] | undefined {
   if (need !== 'start' && need !== 'ha-state') return undefined;
   const server = findStoppingServer(guest, situation);
-  if (server !== undefined && away.some((other) => other.guest === server)) return [];
   if (server !== undefined) {
+    if ([...away.map(({ change }) => change), ...listAwaitedOperations(situation)].some(({ vmid }) => vmid === server.vmid)) return [];
     const title = formatGuestTitle(server);
     const advice = `shut ${title} down or restart it, and then resume the run or start this guest on ${guest.node}; start it sooner only if you know that ${title} has ignored the request`;
     return [

@@ -45,7 +45,7 @@ function getLastKnownNode(change: TemporaryGuestChange): string {
 function formatAdvice(change: TemporaryGuestChange, lock: string | undefined, situation: Situation): string {
   const { kind, vmid, home } = change;
   const action = kind === 'guest-moved' ? `migrate it to ${home} manually` : `start it on ${home} manually`;
-  const remedy = kind === 'ha-moved' ? formatRevertCommand(change) : action;
+  const remedy = kind === 'ha-moved' || kind === 'ha-stopped' ? formatRevertCommand(change) : action;
   if (lock !== undefined) {
     const node = kind === 'ha-moved' ? 'its node' : getLastKnownNode(change);
     return `check that no task is using the guest, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid })}; then ${remedy}`;

@@ -10,12 +10,11 @@ import {
   listVmidsAwaitingStart,
   type TemporaryGuestChange,
 } from '../../../model/run/temporary-change.ts';
-import { measureAge } from '../../../model/time/age.ts';
 import { closeChange, identifyGuest, recordChange, skipGuest, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation, type GuestState, type StoppingGuestState } from './guest-state.ts';
 import { findDuePhase, findNodeWhereStartFailed } from './offline-move.ts';
 import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGuest } from './open-shutdown.ts';
-import { getAttempts, hasBootedSince, isUp, type Situation } from './situation.ts';
+import { getAttempts, hasBootedSince, isInherited, isUp, type Situation } from './situation.ts';
 
 export interface AwayGuest {
   readonly guest: GuestFacts;
@@ -23,7 +22,7 @@ export interface AwayGuest {
   readonly need: 'time-to-stop' | 'start' | 'move' | 'ha-state' | 'ha-move';
 }
 
-/** Lists the changes that the step reverts. A server whose shutdown is open is included, because its consumers cannot start without it. */
+/** Lists the changes that the step reverts. A server that is stopping or starting is included, because its consumers cannot start without it. */
 export function listChangesToRevert(
   { node, vmids }: MoveGuestsBackStep,
   situation: Pick<Situation, 'run' | 'timeline' | 'cachedCluster'>,
@@ -40,7 +39,8 @@ export function listChangesToRevert(
   const consumers = valueOrDefault(cachedCluster.guests, []).filter(({ vmid }) => stopped.includes(vmid));
   return changes.filter((change) => {
     if (own.includes(change)) return true;
-    const server = deriveGuestState(situation, change.vmid).state === 'stopping' ? findStorageServer(change.vmid, situation) : undefined;
+    const { state } = deriveGuestState(situation, change.vmid);
+    const server = state === 'stopping' || state === 'operating' ? findStorageServer(change.vmid, situation) : undefined;
     return server !== undefined && consumers.some((consumer) => usesStorageOfGuest(consumer, server, cachedCluster));
   });
 }
@@ -53,7 +53,10 @@ export function findStoppingServer(consumer: GuestFacts, situation: Situation): 
   return guests.find((guest) => {
     if (!touched.has(guest.vmid) || !usesStorageOfGuest(consumer, guest, cluster)) return false;
     const state = deriveGuestState(situation, guest.vmid);
-    return state.state === 'stopping' && assessShutdown(guest, state, situation) === 'open';
+    if (state.state === 'operating') return isShutdownOperation(state.operation.how);
+    if (state.state !== 'stopping' || assessShutdown(guest, state, situation) !== 'open') return false;
+    // A request that has most likely been refused does not justify leaving the consumers down.
+    return state.wasDelivered || isWithinGracePeriod(state.requestedAtMs, situation);
   });
 }
 
@@ -75,11 +78,11 @@ export function reviewGuest(
   const { outcome } = getAttempts(situation, vmid);
   const state = deriveGuestState(situation, vmid);
   if (outcome?.kind === 'skipped' || (state.state === 'operating' && outcome === undefined)) return [];
-  if (heldNode !== undefined && (kind === 'ha-stopped' || kind === 'ha-moved'))
-    return [skipGuest(vmid, `${heldNode} is still in HA maintenance`)];
   const guest = situation.observed.cluster().guests.find((candidate) => candidate.vmid === vmid);
   if (guest === undefined) return [closeChange(change, { detail: 'the guest no longer exists', gone: true })];
   if (outcome !== undefined) return { guest, change, need: 'move' };
+  if (heldNode !== undefined && (kind === 'ha-stopped' || kind === 'ha-moved'))
+    return [skipGuest(vmid, `${heldNode} is still in HA maintenance`)];
   const shutdown = state.state === 'stopping' ? reviewShutdown(guest, change, state, situation) : undefined;
   if (shutdown !== undefined) return shutdown;
   switch (kind) {
@@ -181,8 +184,8 @@ export function findAutostartSinceArrival(guest: GuestFacts, situation: Situatio
 }
 
 /** Returns whether an earlier attempt stopped the guest, failed to move it home or to start it there, and started it where it is. */
-function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, { run, timeline, memory, nowMs }: Situation): boolean {
-  const moves = listMovesOfGuest(run, vmid).filter(({ startedAtMs }) => measureAge(timeline, startedAtMs).ms > nowMs - memory.beganAtMs);
+function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, situation: Situation): boolean {
+  const moves = listMovesOfGuest(situation.run, vmid).filter((move) => isInherited(move, situation));
   if (moves.at(-1)?.to === node && findNodeWhereStartFailed(moves) !== undefined) return true;
   return moves.some((move) => move.how === 'offline-migration' && move.end === 'stayed' && move.begun !== false && move.from === node);
 }

@@ -170,6 +170,11 @@ export function listAwaitedOperations(situation: Situation): readonly GuestMove[
   return listActiveGuestMoves(situation.run).filter(({ vmid }) => !isLost(situation, vmid));
 }
 
+/** Returns whether the operation began before the current attempt of the step. */
+export function isInherited({ startedAtMs }: GuestMove, { timeline, memory, nowMs }: Situation): boolean {
+  return measureAge(timeline, startedAtMs).ms > nowMs - memory.beganAtMs;
+}
+
 export function isUp({ observed }: Situation, guest: GuestRef): boolean {
   const current = observed.status(guest);
   return current.kind === 'here' && current.status.kind !== 'stopped';
