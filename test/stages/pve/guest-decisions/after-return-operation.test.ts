@@ -1,63 +1,187 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { GuestOperation } from '../../../../src/model/run/event.ts';
+import type { GuestAction } from '../../../../src/stages/pve/guest-decisions/actions.ts';
 import {
   chooseActionAfterFailedGuestReturn,
-  type GuestReturnFailure,
-  type GuestReturnFailureAction,
+  decideAfterReturnOperation,
 } from '../../../../src/stages/pve/guest-decisions/after-return-operation.ts';
-import { listFailedGuestStarts } from '../../../../src/stages/pve/guest-decisions/return-report.ts';
-import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
+import {
+  changed,
+  failed,
+  leftDown,
+  movedAway,
+  neverRan,
+  offline,
+  operated,
+  shutDown,
+  since,
+  situate,
+  summariseActions,
+  testRows,
+  timedOut,
+  type World,
+} from './rounds.ts';
 
-const attempts = 2;
-const closed = 'ssh: connect to host 192.0.2.13 port 22: No route to host';
+/** The last operation in the journal has just ended. */
+function decide(world: World): readonly GuestAction[] {
+  const situation = situate({ config: { attempts: { guest: 2 } }, memory: { beganAtMs: since(10) }, ...world });
+  const move = situation.run.guests.at(-1);
+  assert.ok(move !== undefined);
+  const failure = {
+    kind: 'stayed',
+    why: 'oops',
+    refusal: 'other',
+    begun: move.begun ?? true,
+    ...(move.down ? { stoppedOn: move.to } : {}),
+  } as const;
+  return decideAfterReturnOperation(move, move.end === 'arrived' ? { kind: 'arrived', on: move.to } : failure, situation);
+}
 
-const cases: readonly [
-  title: string,
-  refusal: Partial<GuestReturnFailure> & Pick<GuestReturnFailure, 'how'>,
-  next: GuestReturnFailureAction,
-][] = [
-  ['retries a failed start at once', { how: 'start' }, 'at-once'],
-  ['retries a start later, because the disks may not be available yet', { how: 'start', failures: 2 }, 'later'],
-  ['gives up on a guest that never starts', { how: 'start', failures: 7 }, 'stays'],
-  ['treats a moved guest that does not start as lost', { how: 'start', failures: 2, wasMoved: true }, 'lost'],
-  ['does not shut a container down twice to move it home', { how: 'restart-migration' }, 'stays'],
-  ['retries a container later if its home node was unreachable', { how: 'restart-migration', why: closed }, 'later'],
-  ['does not retry a VM that failed to shut down', { how: 'halt' }, 'stays'],
-  ['starts a VM where it is if its offline migration fails', { how: 'offline-migration' }, 'start-here'],
-  ['retries a failed live migration later', { how: 'live-migration' }, 'later'],
-  ['retries an operation at once if its command never ran', { how: 'halt', begun: false }, 'at-once'],
-];
-for (const [title, refusal, next] of cases)
-  test(title, () =>
-    assert.equal(chooseActionAfterFailedGuestReturn({ begun: true, why: 'x', failures: 1, wasMoved: false, ...refusal }, attempts), next),
-  );
+const away = movedAway();
+const halted = [...away, ...operated(5, 'halt', 'pve2')];
+const atHome = [...halted, ...operated(4, 'offline-migration', 'pve2>pve1')];
+const fallingBack = { 101: { fallbackReason: 'pve1 is full' } };
+const failedOnce = { 101: { failures: [{ how: 'start', to: 'pve1', why: 'first' }] } } as const;
+const countedTwice = 'remember 101 failures=[start pve1 first, start pve1 oops]';
+const noStartAtHome: World = { journal: [...atHome, ...operated(3, 'start', 'pve1', failed)], attempts: failedOnce };
+const noWayBack: World = { ...noStartAtHome, cluster: { nodes: offline('pve2') } };
+const later = 'remember 101 retryAtMs=+1min';
 
-const start: GuestMove = {
-  vmid: 102,
-  kind: 'qemu',
-  title: 'vm 102 (db)',
-  from: 'pve2',
-  to: 'pve2',
-  how: 'start',
-  startedAtMs: 0,
-  attempt: 2,
-  end: 'stayed',
-};
-const titles = (trips: readonly Partial<GuestMove>[], why = 'start failed') =>
-  listFailedGuestStarts(
-    { guests: trips.map((trip) => ({ ...start, ...trip })) },
-    'pve2',
-    new Map([[102, { failures: [], retryAtMs: 0, outcome: { kind: 'skipped', why } }]]),
-  ).map(({ title }) => title);
+testRows<World>(
+  [
+    [
+      'a guest that has migrated home is back',
+      { journal: [...away, ...operated(1, 'live-migration', 'pve2>pve1')] },
+      'close 101: it is back',
+    ],
+    [
+      'a guest that has started at home is restored',
+      { journal: [...atHome, ...operated(1, 'start', 'pve1')], attempts: fallingBack },
+      'close 101: it is running',
+    ],
+    ['a guest that has moved home while stopped is not back yet', { journal: atHome }],
+    ['a late shutdown restores nothing', { journal: shutDown() }],
+    ['a started HA guest still needs its HA state', { journal: [changed(9, 'ha-stopped'), ...operated(1, 'start', 'pve1')] }],
+    ['a guest that has started elsewhere still has to move', { journal: [...away, ...operated(1, 'start', 'pve2')] }],
+    [
+      'a guest stays where it was started as a fallback',
+      { journal: [...halted, ...operated(1, 'start', 'pve2')], attempts: fallingBack },
+      'skip 101: pve1 is full',
+    ],
+    [
+      'a guest that has moved to its fallback node still has to start',
+      { journal: [...atHome, ...operated(1, 'offline-migration', 'pve1>pve2')], attempts: fallingBack },
+    ],
+    ['a guest without a change needs nothing', { journal: operated(1, 'live-migration', 'pve1>pve2') }],
 
-test('reports a guest that fails to start on its patched node', () => {
-  assert.deepEqual(titles([{}]), ['vm 102 (db)']);
-  assert.deepEqual(titles([{}, { from: 'pve3', to: 'pve3', end: 'arrived' }]), ['vm 102 (db)'], 'it runs where it was meanwhile');
+    [
+      'a failure that left the guest down does not count',
+      { journal: [...away, ...operated(1, 'restart-migration', 'pve2>pve1', leftDown)] },
+    ],
+    ['a shutdown that is still open does not count', { journal: [...away, ...operated(1, 'halt', 'pve2', timedOut)] }],
+    [
+      "a drain's repeated shutdown does not count while the first is open",
+      { journal: [changed(20, 'guest-stopped'), ...operated(15, 'halt', 'pve1', timedOut), ...operated(11, 'halt', 'pve1', failed)] },
+    ],
+    [
+      'a failure counts if the guest was restarted after an earlier timeout',
+      {
+        journal: [
+          ...away,
+          ...operated(9, 'restart-migration', 'pve2>pve1', timedOut),
+          ...operated(1, 'restart-migration', 'pve2>pve1', failed),
+        ],
+      },
+      'remember 101 failures=[restart-migration pve1 oops]',
+      'skip 101: oops',
+    ],
+    [
+      "a drain's refused shutdown counts",
+      { journal: [changed(20, 'guest-stopped'), ...operated(11, 'shutdown', 'pve1', failed)] },
+      'remember 101 failures=[shutdown pve1 oops]',
+    ],
+    [
+      'an operation that never ran is repeated at once',
+      { journal: [...away, ...operated(1, 'live-migration', 'pve2>pve1', neverRan)] },
+      'remember 101 failures=[live-migration pve1 oops]',
+    ],
+    [
+      'a failed live migration is repeated after a minute',
+      { journal: operated(1, 'live-migration', 'pve2>pve1', failed) },
+      'remember 101 failures=[live-migration pve1 oops]',
+      later,
+    ],
+    [
+      'a guest is started where it is after a failed offline migration',
+      { journal: [...halted, ...operated(1, 'offline-migration', 'pve2>pve1', failed)] },
+      'remember 101 failures=[offline-migration pve1 oops]',
+      'remember 101 fallbackReason=oops',
+    ],
+    [
+      'the start of a guest that was only stopped is repeated after a minute',
+      { journal: [...shutDown(), ...operated(1, 'start', 'pve1', failed)], attempts: failedOnce },
+      countedTwice,
+      later,
+    ],
+    [
+      'a guest that does not start at home falls back',
+      noStartAtHome,
+      countedTwice,
+      'remember 101 fallbackReason=pve1: the guest failed to start on its original node: oops',
+    ],
+    ['a guest that cannot fall back is lost', noWayBack, countedTwice, 'lost 101', 'request pause guest.lost'],
+  ],
+  (world) => summariseActions(decide(world)),
+);
+
+test('says how to start a lost guest', () => {
+  const action = decide(noWayBack).at(-1);
+  assert.ok(action?.kind === 'remember');
+  assert.deepEqual(action.update.pause?.draft, {
+    what: 'vm 101 was stopped while moving back to its original node and now fails to start',
+    seen: 'pve1: oops',
+    next: 'start it manually on pve1, then: proxroll resume',
+    remedy: 'start it manually on pve1',
+  });
 });
 
-test('ignores failures that are unrelated to the new packages', () => {
-  assert.deepEqual(titles([{}, { end: 'arrived' }]), [], 'it has started since');
-  assert.deepEqual(titles([{ begun: false }]), [], 'its tool never ran');
-  assert.deepEqual(titles([{ how: 'live-migration', to: 'pve3' }]), [], 'it did not come home');
-  assert.deepEqual(titles([{}], "volume 'local:iso/debian-13.iso' does not exist"), [], 'its own CD image is gone');
+/** The action after the first of two attempts if the command never ran, after the first if it did, and after the last. */
+const actionsByOperation: Readonly<Record<GuestOperation, string>> = {
+  start: 'at-once at-once later',
+  halt: 'at-once stays stays',
+  shutdown: 'at-once at-once stays',
+  'offline-migration': 'at-once start-here start-here',
+  'restart-migration': 'at-once stays stays',
+  'live-migration': 'at-once later stays',
+  'disk-migration': 'at-once at-once stays',
+};
+const failure = { begun: true, why: 'oops', failures: 1, wasMoved: false };
+
+for (const how of Object.keys(actionsByOperation) as readonly GuestOperation[])
+  test(`decides whether to repeat a failed ${how}`, () => {
+    const actions = [{ begun: false }, {}, { begun: false, failures: 2 }].map((more) =>
+      chooseActionAfterFailedGuestReturn({ ...failure, how, ...more }, 2),
+    );
+    assert.equal(actions.join(' '), actionsByOperation[how]);
+  });
+
+test('repeats a failed start five more times, because its disks may not be available yet', () => {
+  assert.deepEqual(
+    [6, 7].map((failures) => chooseActionAfterFailedGuestReturn({ ...failure, how: 'start', failures }, 2)),
+    ['later', 'stays'],
+  );
+});
+
+test('moves a container again only if SSH failed before it was stopped', () => {
+  const causes = [
+    'ssh: connect to host 192.0.2.13 port 22: No route to host',
+    'Host key verification failed.',
+    "Can't connect to destination address using public key",
+    'rsync failed: ssh: broken pipe',
+  ];
+  assert.deepEqual(
+    causes.map((why) => chooseActionAfterFailedGuestReturn({ ...failure, how: 'restart-migration', why }, 2)),
+    ['later', 'later', 'later', 'stays'],
+  );
 });

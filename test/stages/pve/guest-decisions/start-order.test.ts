@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
-import { unknownValue } from '../../../../src/model/query-result.ts';
-import { config, guest, clusterState } from '../../../builders.ts';
-import { isGuestReadyToEvacuate, isGuestNextInStartOrder } from '../../../../src/stages/pve/guest-decisions/start-order.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import { config, guest, clusterState, storage, volume } from '../../../builders.ts';
+import {
+  isGuestReadyToEvacuate,
+  isGuestNextInStartOrder,
+  needsUnavailableSharedStorage,
+  sortGuestsByMemoryDescending,
+} from '../../../../src/stages/pve/guest-decisions/start-order.ts';
 
 const stopped = config({ guests: { by_tag: { stop: 'shutdown', dies: 'leave' } } });
 const mover = guest(101);
@@ -19,6 +24,7 @@ const going: readonly (readonly [title: string, left: readonly GuestFacts[], now
   ['shuts down guests in reverse start order', [first, second], [103]],
   ['treats a guest with an unreadable configuration as having no start order', [first, unread, last], [105, 104]],
   ['does not wait for a guest that stops with its node', [leaving, first], [106, 102]],
+  ['shuts down no guest while another has yet to migrate', [last, mover], [101]],
 ];
 for (const [title, left, now] of going)
   test(title, () =>
@@ -37,3 +43,47 @@ test('starts guests in their start order, and those without one last', () => {
   assert.ok(isGuestNextInStartOrder(second, [last, second], clusterState()));
   assert.ok(!isGuestNextInStartOrder(last, [last, second], clusterState()));
 });
+
+test('starts a server before its consumers and stops it after them, whatever their start order', () => {
+  const cluster = { ...clusterState(), storageServers: { nfs: 'nas' } };
+  const server = guest(100, { name: 'nas', tags: ['stop'], configFacts: { startOrder: 9, volumes: [volume('scsi0', 'local-lvm')] } });
+  const all = [first, server];
+  assert.deepEqual(
+    all.map((one) => isGuestNextInStartOrder(one, all, cluster)),
+    [false, true],
+  );
+  assert.deepEqual(
+    all.map((one) => isGuestReadyToEvacuate(one, all, cluster, stopped)),
+    [true, false],
+  );
+});
+
+test('moves the largest guests first, and treats an unknown size as the largest', () => {
+  const sized = (vmid: number, bytes: number): GuestFacts => guest(vmid, { memoryBytes: knownValue(bytes) });
+  const guests = [sized(102, 1), sized(101, 1), sized(104, 2), sized(103, 1), guest(105, { memoryBytes: unknownValue('damaged') })];
+  assert.deepEqual(
+    sortGuestsByMemoryDescending(guests).map(({ vmid }) => vmid),
+    [105, 104, 101, 102, 103],
+  );
+});
+
+const missing = { available: false };
+const waits: readonly (readonly [title: string, storages: Parameters<typeof clusterState>[0] & {}, expected: boolean])[] = [
+  [
+    'waits for a shared storage that no node reaches',
+    { storages: [storage('pve1', 'local'), storage('pve1', 'nfs', missing), storage('pve2', 'nfs', missing)] },
+    true,
+  ],
+  [
+    'does not wait for a shared storage that one node reaches',
+    { storages: [storage('pve1', 'nfs', missing), storage('pve2', 'nfs')] },
+    false,
+  ],
+  ['does not wait for a local storage', { storages: [storage('pve1', 'local', missing)] }, false],
+  ['does not wait if the storages are unknown', { storages: unknownValue('no answer') }, false],
+];
+for (const [title, storages, expected] of waits)
+  test(title, () => {
+    const twoDisks = guest(101, { configFacts: { volumes: [volume('scsi0', 'local'), volume('scsi1', 'nfs')] } });
+    assert.equal(needsUnavailableSharedStorage(twoDisks, clusterState(storages)), expected);
+  });

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PauseError, toPauseReason } from '../../../../src/model/run/pause.ts';
+import { identifyGuest, once, reportLostGuest, requestPause } from '../../../../src/stages/pve/guest-decisions/actions.ts';
+import { on, summariseActions } from './rounds.ts';
+import { buildSituation } from './situations.ts';
+
+test('decides something once for each observation', () => {
+  const situation = buildSituation({ decided: ['old'] });
+  assert.equal(
+    once(situation, 'old', () => assert.fail()),
+    undefined,
+  );
+  assert.deepEqual(
+    once(situation, 'new', () => [{ kind: 'refresh-cluster' }]),
+    { actions: [{ kind: 'mark-decided', key: 'new' }, { kind: 'refresh-cluster' }] },
+  );
+});
+
+test('identifies a guest by its title if it has one, and by its name otherwise', () => {
+  assert.deepEqual(identifyGuest(on('pve2', 201, { name: 'dns' }), 'pve1'), {
+    vmid: 201,
+    guest: 'lxc',
+    title: 'ct 201 (dns)',
+    home: 'pve1',
+  });
+  assert.deepEqual(identifyGuest({ vmid: 101, kind: 'qemu', title: 'web' }, 'pve1'), {
+    vmid: 101,
+    guest: 'qemu',
+    title: 'web',
+    home: 'pve1',
+  });
+});
+
+test('reports a lost guest only once', () => {
+  const reason = { what: 'it is down', seen: 'stopped', next: 'start it' };
+  const situation = buildSituation({ attempts: { 102: { outcome: { kind: 'lost' } } } });
+  assert.deepEqual(summariseActions(reportLostGuest(situation, 101, reason)), ['lost 101', 'request pause guest.lost']);
+  assert.deepEqual(reportLostGuest(situation, 102, reason), []);
+});
+
+function merge(first: PauseError | undefined, second: PauseError): PauseError {
+  const action = requestPause(buildSituation({ memory: first === undefined ? {} : { pause: first } }), second);
+  assert.ok(action.kind === 'remember' && action.update.pause !== undefined);
+  return action.update.pause;
+}
+
+test('merges the reasons for a pause, and says only once how to continue', () => {
+  const lost = (vmid: number): PauseError =>
+    new PauseError('guest.lost', {
+      what: `${vmid} is down`,
+      seen: 'no quorum',
+      next: (retry) => `start ${vmid}; then: ${retry}`,
+      remedy: `start ${vmid}`,
+    });
+  const refused = new PauseError('drain.refused', { what: '100 is stuck', seen: 'locked', next: 'unlock 100' });
+  assert.equal(merge(undefined, refused), refused);
+  const { code, draft } = merge(merge(refused, lost(101)), lost(102));
+  assert.equal(code, 'drain.refused');
+  assert.deepEqual(toPauseReason(draft, 'proxroll drain pve1'), {
+    what: '100 is stuck; 101 is down; 102 is down',
+    seen: 'locked; no quorum; no quorum',
+    next: 'unlock 100; start 101; start 102; then: proxroll drain pve1',
+  });
+  assert.equal(merge(lost(101), lost(102)).reason.seen, 'no quorum');
+});

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { unknownValue } from '../../../../src/model/query-result.ts';
+import {
+  assessShutdown,
+  findStorageServer,
+  isWithinGracePeriod,
+  usesStorageOfGuest,
+} from '../../../../src/stages/pve/guest-decisions/open-shutdown.ts';
+import { volume } from '../../../builders.ts';
+import { down, justUnder, minutesAgo, nas, on, shutDown, situate, task, testRows, type World } from './rounds.ts';
+import { minuteMs, wallNowMs } from './situations.ts';
+
+const vm = [on('pve1')];
+const server = nas('pve1');
+const consumer = on('pve2', 102, down);
+const local = { configFacts: { volumes: [volume('scsi0', 'local-lvm')] } };
+const hourAhead = {
+  nowMs: wallNowMs,
+  clockChanges: [{ jumpMs: 60 * minuteMs, isCertain: true, timesBeforeMs: [minutesAgo(65)], timesAfterMs: [wallNowMs] }],
+};
+
+testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
+  [
+    ['a shutdown is over if the guest is listed as stopped', { guests: [on('pve1', 101, down)], really: 'running' }, 'over'],
+    ['a shutdown is over if the node reports the guest as stopped', { guests: vm, really: 'stopped' }, 'over'],
+    ['a shutdown is over if the guest started right at the request', { guests: vm, uptimeS: 300 }, 'over'],
+    ['a shutdown is open if the guest started just before the request', { guests: vm, uptimeS: 301 }, 'open'],
+    ['a live migration does not end a shutdown', { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 5)] }, 'open'],
+    [
+      'a start after a live migration ends a shutdown',
+      { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 3), task('qmstart', 1)] },
+      'over',
+    ],
+    ['a migration before the request does not explain a short uptime', { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 6)] }, 'over'],
+    ["another guest's migration does not explain a short uptime", { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 3, 102)] }, 'over'],
+    ["a container's uptime needs no task list", { guests: [on('pve1', 201)], uptimeS: 60, facts: { tasks: () => assert.fail() } }, 'over'],
+    ['a shutdown is open for 30 minutes', { guests: vm, ago: justUnder(30) }, 'open'],
+    ['a shutdown expires after 30 minutes', { guests: vm, ago: 30 }, 'expired'],
+    ['a jump of the clock does not expire a shutdown', { guests: vm, ago: 65, timeline: hourAhead }, 'open'],
+    [
+      "a server's shutdown never expires while a consumer is stopped",
+      { guests: [server, consumer], journal: shutDown(102), ago: 600 },
+      'open',
+    ],
+    [
+      "a server's shutdown expires if it may not have arrived",
+      { guests: [server, consumer], journal: shutDown(102), ago: 30, wasDelivered: false },
+      'expired',
+    ],
+    ["a server's shutdown expires if the run has stopped no consumer", { guests: [server, consumer], ago: 30 }, 'expired'],
+    [
+      "a server's shutdown expires if the stopped guest has other storage",
+      { guests: [server, on('pve2', 102, local)], journal: shutDown(102), ago: 30 },
+      'expired',
+    ],
+  ],
+  ({ ago = 5, wasDelivered = true, ...world }) => {
+    const [guest] = world.guests ?? [];
+    assert.ok(guest !== undefined);
+    const request = { state: 'stopping', requestedAtMs: minutesAgo(ago), node: 'pve1', wasDelivered, then: { state: 'stopped' } } as const;
+    return [assessShutdown(guest, request, situate(world))];
+  },
+);
+
+test('waits ten minutes for a slow shutdown', () => {
+  assert.deepEqual(
+    [justUnder(10), 10].map((ago) => isWithinGracePeriod(minutesAgo(ago), situate({}))),
+    [true, false],
+  );
+});
+
+test('recognises a guest that serves storage', () => {
+  const situation = situate({ guests: [consumer, server] });
+  assert.deepEqual(
+    [100, 102, 103].map((vmid) => findStorageServer(vmid, situation)?.name),
+    ['nas', undefined, undefined],
+  );
+  assert.equal(findStorageServer(100, situate({ cluster: { guests: unknownValue('no answer') } })), undefined);
+});
+
+test('a guest depends on a server if any of its disks is there, but never on itself', () => {
+  const { cachedCluster } = situate({});
+  const mixed = { configFacts: { volumes: [volume('scsi0', 'local-lvm'), volume('scsi1', 'nfs')] } };
+  const guests = [on('pve2', 102, mixed), on('pve2', 103, local), nas('pve1', mixed)];
+  assert.deepEqual(
+    guests.map((guest) => usesStorageOfGuest(guest, server, cachedCluster)),
+    [true, false, false],
+  );
+});
