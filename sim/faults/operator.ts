@@ -99,6 +99,7 @@ export const operatorFaults = {
   }),
   endsMaintenance: (node: string): Fault => ({
     title: `a person ends the HA maintenance of ${node}`,
+    operatorAction: 'ends-maintenance',
     inject: ({ world }) => world.ha.queueCommand({ kind: 'maintenance', node, on: false, atMs: world.timers.now() }),
   }),
   setsCrs: (crs: string): Fault => ({
@@ -147,6 +148,7 @@ export const operatorFaultSyntax = [
   defineNodeAction('upgrades', aptFaults.upgraded),
   defineNodeAction('refreshes-lists', aptFaults.refreshed),
   defineNodeAction('puts-into-maintenance', operatorFaults.putsIntoMaintenance),
+  defineNodeAction('ends-maintenance', operatorFaults.endsMaintenance),
   defineNodeAction('starts-another', (name) => operatorFaults.acts({ kind: 'starts-another', node: name })),
   defineFaultSyntax({ person: z.literal('edits-config'), config: z.record(z.string(), z.unknown()) }, ({ config }) =>
     operatorFaults.acts({ kind: 'edits-config', config }),

@@ -91,6 +91,8 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
+  const blocked = world.nodes.find(({ files }) => [...files.keys()].some((path) => path.includes('/pve-ha-lrm.service.d/')));
+  if (blocked !== undefined) return `pve-ha-lrm is still blocked on ${blocked.name}`;
   const noout = [...world.ceph.nooutHosts].find((host) => !atStart.noout.includes(host));
   if (noout !== undefined) return `noout is still set on ${noout}`;
   if (
