@@ -35,8 +35,6 @@ export function getFirstGuestOperation(method: EvacuationMethod, guest: GuestFac
     case 'leave':
     case 'block':
       throw new Error(`internal error: cannot migrate or shut down a guest whose policy is "${method}"`);
-    default:
-      return method satisfies never;
   }
 }
 
@@ -109,18 +107,22 @@ export function findOnlineFallbackNode(vmid: number, node: string, cluster: Clus
 /** The operations that take a guest off its node and so begin a new move. Any other operation is a later phase of the same move. */
 const departureOperations: readonly GuestOperation[] = ['halt', 'restart-migration', 'live-migration', 'disk-migration'];
 
-function listOperationsSinceDeparture(moves: readonly GuestMove[]): readonly GuestMove[] {
-  const startIndex = moves.map(({ how }) => departureOperations.includes(how)).lastIndexOf(true);
-  return startIndex < 0 ? [] : moves.slice(startIndex);
+interface CurrentMove {
+  readonly sourceNode: string;
+  /** The operations that followed the departure. */
+  readonly operations: readonly GuestMove[];
+  /** The other nodes on which the guest has failed to start. Attempts in which `qm` or `pct` never ran are omitted. */
+  readonly failedTargets: readonly string[];
 }
 
-/**
- * Lists the failed attempts to start the guest on a node other than the one it left. Attempts in which `qm` or `pct` never ran are omitted.
- */
-function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly GuestMove[] {
-  return operations.filter(
-    ({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== operations[0]?.from,
+function findCurrentMove(moves: readonly GuestMove[]): CurrentMove | undefined {
+  const departure = moves.filter(({ how }) => departureOperations.includes(how)).at(-1);
+  if (departure === undefined) return undefined;
+  const operations = moves.filter(({ attempt }) => attempt > departure.attempt);
+  const failedStarts = operations.filter(
+    ({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== departure.from,
   );
+  return { sourceNode: departure.from, operations, failedTargets: failedStarts.map(({ from }) => from) };
 }
 
 /**
@@ -131,21 +133,15 @@ function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly Gues
  * @returns `undefined` if the guest is already on that node or cannot get there.
  */
 export function findFallbackNodeAfterFailedStart(moves: readonly GuestMove[], node: string, maxAttempts: number): string | undefined {
-  const operations = listOperationsSinceDeparture(moves);
-  const sourceNode = operations[0]?.from;
-  if (sourceNode === undefined || sourceNode === node || listFailedRemoteStarts(operations).every(({ from }) => from !== node))
-    return undefined;
-  const failedReturns = operations.filter(
-    ({ how, end, from, to }) => how === 'offline-migration' && end === 'stayed' && from === node && to === sourceNode,
-  );
-  return failedReturns.length < maxAttempts ? sourceNode : undefined;
+  const move = findCurrentMove(moves);
+  if (move?.failedTargets.includes(node) !== true) return undefined;
+  const failedReturns = move.operations.filter(({ end, from, to }) => end === 'stayed' && from === node && to === move.sourceNode);
+  return failedReturns.length < maxAttempts ? move.sourceNode : undefined;
 }
 
 /** Returns the target on which the guest failed to start, if it has since moved back and is running on its source node again. */
 export function findNodeWhereStartFailed(moves: readonly GuestMove[]): string | undefined {
-  const operations = listOperationsSinceDeparture(moves);
-  const last = operations.at(-1);
-  return last?.how === 'start' && last.end === 'arrived' && last.to === operations[0]?.from
-    ? listFailedRemoteStarts(operations).at(-1)?.from
-    : undefined;
+  const move = findCurrentMove(moves);
+  const last = move?.operations.at(-1);
+  return last?.how === 'start' && last.end === 'arrived' && last.to === move?.sourceNode ? move.failedTargets.at(-1) : undefined;
 }

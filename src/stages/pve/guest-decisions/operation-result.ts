@@ -148,8 +148,8 @@ function classifyResult(
   const stoppedLate = isStopped && log !== undefined && mayStopLater(how, classifyGuestCommandFailure(log), log);
   if (node === from && (isUnharmed || stoppedLate))
     return { kind: 'stayed', ...failure, why: why ?? "the command succeeded, but the guest's state did not change" };
-  if (node !== to && how === 'start' && isStopped) return leftStopped(`someone migrated the guest to ${node} before it could be started`);
-  if (node !== to && isUnharmed) return arrived;
+  if (how === 'start' && isStopped) return leftStopped(`someone migrated the guest to ${node} before it could be started`);
+  if (isUnharmed) return arrived;
   if (!isStopped) return undefined;
   // `pct migrate` starts the container as its last action. If the command failed before that, proxroll starts the container itself.
   if (node === to && how === 'restart-migration' && lock === undefined)
