@@ -50,7 +50,7 @@ function decideAfterFailure(move: GuestMove, failure: FailedGuestOperation, situ
       : [];
   const failures = [...getAttempts(situation, vmid).failures, { how, to, why }];
   const count = rememberGuest(vmid, { failures });
-  if (how === 'start') return [count, ...decideAfterFailedStart(move, failure, failures.length, situation)];
+  if (how === 'start') return [count, ...decideAfterFailedStart(move, failure, failures, situation)];
   // The guest is down, so it has to be started before the run may pause.
   if (how === 'offline-migration') return [count];
   const corrections = correctChange(move, failure, situation);
@@ -61,12 +61,12 @@ function decideAfterFailure(move: GuestMove, failure: FailedGuestOperation, situ
 function decideAfterFailedStart(
   { vmid, title, from }: GuestMove,
   { why, begun }: FailedGuestOperation,
-  failures: number,
+  failures: readonly FailedAttempt[],
   situation: Situation,
 ): readonly GuestAction[] {
   const { run, config, cachedCluster } = situation;
   // The start is only retried if it was interrupted before `qm` or `pct` ran, for example by a power failure.
-  if (!begun && failures < config.attempts.guest) return [];
+  if (!begun && failures.filter(({ how }) => how === 'start').length < config.attempts.guest) return [];
   if (findOnlineFallbackNode(vmid, from, cachedCluster, situation) !== undefined) return [];
   const home = findGuestChange(run, vmid)?.home;
   const alternative =

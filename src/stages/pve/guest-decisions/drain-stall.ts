@@ -13,6 +13,7 @@ export function watchForStall(
   remaining: readonly GuestFacts[],
   waitingFor: string,
   situation: Situation,
+  phase?: 'winding-down',
 ): GuestDecision | undefined {
   const { memory, nowMs, config } = situation;
   const { stall } = memory;
@@ -26,10 +27,16 @@ export function watchForStall(
   if (stall?.vmids !== vmids || listAwaitedOperations(situation).length > 0 || areAllStopping)
     return once(situation, 'stall', () => [restartTimer(false)]);
   if (nowMs - stall.checkedAtMs < stallTimeoutMs) return undefined;
-  const stuck = findHaGuestStuckOnLock(step.node, situation) ?? findHaMoveThatKeepsFailing(step, remaining, situation);
+  const isDraining = phase === undefined;
+  const stuck = isDraining
+    ? (findHaGuestStuckOnLock(step.node, situation) ?? findHaMoveThatKeepsFailing(step, remaining, situation))
+    : undefined;
   if (stuck !== undefined) return { actions: [requestPause(situation, stuck)] };
   const text = `no guest has moved for ${stallTimeoutMs / 60_000} minutes: ${waitingFor}`;
-  const advice = `${formatStallAdvice(remaining)}; the drain times out after ${config.deadlines.drain} min in total`;
+  const outlook = isDraining
+    ? `the drain times out after ${config.deadlines.drain} min in total`
+    : 'the run waits for that before it pauses';
+  const advice = `${formatStallAdvice(remaining)}; ${outlook}`;
   return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.node, text, advice)])] };
 }
 

@@ -5,9 +5,10 @@ import type { DrainStep } from '../../../model/plan/step.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
 import { decideFirst, end, startOperation, warn, type GuestDecision } from './actions.ts';
-import { causedGuestDowntime, deriveGuestState } from './guest-state.ts';
+import { watchForStall } from './drain-stall.ts';
+import { deriveGuestState, getOfflineMovePhase } from './guest-state.ts';
 import { describeActiveHaMoves, describePendingHaContainerStart } from './ha-evacuation.ts';
-import { continueOfflineMoves, listGuestsDownMidMove } from './offline-move.ts';
+import { continueOfflineMoves, listGuestsDownMidMove, type GuestMidMove } from './offline-move.ts';
 import { findStorageServer, isWithinGracePeriod } from './open-shutdown.ts';
 import { isLost, isUp, listAwaitedOperations, type Situation } from './situation.ts';
 
@@ -17,10 +18,16 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   const request = situation.observed.request();
   if (pause === undefined && request !== 'stop' && request !== 'pause') return undefined;
   const why = pause?.reason.what ?? `asked to ${request}`;
-  const waiting = waitForOperations(step, why, situation) ?? waitForStorageServer(why, situation);
-  if (waiting !== undefined) return waiting;
+  // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
+  const down = request === 'stop' ? [] : listGuestsToRestart(situation);
+  const unfinished =
+    (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().snapshot, situation)) ??
+    waitForOperations(step, why, situation) ??
+    waitForStorageServer(why, situation) ??
+    waitForLockedGuests(step, down, why, situation);
+  if (unfinished !== undefined) return unfinished;
   if (request === 'stop') return end({ kind: 'error', error: new CancelRequestedError(`asked to stop in ${step.id}`) });
-  return startGuestsDownMidMove(why, situation) ?? end({ kind: 'error', error: pause ?? createRequestedPause(step, situation) });
+  return end({ kind: 'error', error: pause ?? createRequestedPause(step, situation) });
 }
 
 function waitForOperations({ node }: DrainStep, why: string, situation: Situation): GuestDecision | undefined {
@@ -51,16 +58,20 @@ function waitForStorageServer(why: string, situation: Situation): GuestDecision 
   });
 }
 
-/** A pause may last for days, so the moves of guests that are down are completed first. */
-function startGuestsDownMidMove(why: string, situation: Situation): GuestDecision | undefined {
-  if (!situation.run.guests.some(causedGuestDowntime)) return undefined;
-  const down = listGuestsDownMidMove(situation).filter(({ guest }) => !isLost(situation, guest.vmid));
+/** The guests are only listed if the journal shows an unfinished move. */
+function listGuestsToRestart(situation: Situation): readonly GuestMidMove[] {
+  if (situation.run.guests.every(({ vmid }) => getOfflineMovePhase(deriveGuestState(situation, vmid)) === undefined)) return [];
+  return listGuestsDownMidMove(situation).filter(({ guest }) => !isLost(situation, guest.vmid));
+}
+
+function waitForLockedGuests(step: DrainStep, down: readonly GuestMidMove[], why: string, situation: Situation): GuestDecision | undefined {
   if (down.length === 0) return undefined;
-  const waitingFor = `${why}; first restarting ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}`;
-  const progress = down.map(({ guest }) => guest.vmid);
-  const { snapshot: cluster } = situation.observed.cluster();
-  const actions = down.flatMap((one) => continueOfflineMoves([one], cluster, situation)?.actions ?? []);
-  return end({ kind: 'waiting', waitingFor, progress }, ...actions);
+  const guests = down.map(({ guest }) => guest);
+  const waitingFor = `${why}; first restarting ${guests.map(formatGuestTitle).join(', ')}`;
+  return (
+    watchForStall(step, guests, waitingFor, situation, 'winding-down') ??
+    end({ kind: 'waiting', waitingFor, progress: guests.map(({ vmid }) => vmid) })
+  );
 }
 
 function createRequestedPause({ node }: DrainStep, situation: Situation): PauseError {

@@ -105,7 +105,9 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const upcoming = [...capacityMoves.map(({ guest }) => guest), ...queued];
   const waiting = describeDrainWait(drain, upcoming, autostart, situation);
   const queue = { guests: remaining, hasIdleGuests: idle.length + down.length > 0, hasFreeSlot, upcoming };
-  return watchForStall(step, remaining, waiting.waitingFor, situation) ?? end({ ...waiting, queue });
+  return (
+    watchForStall(step, [...remaining, ...down.map(({ guest }) => guest)], waiting.waitingFor, situation) ?? end({ ...waiting, queue })
+  );
 }
 
 /**
@@ -121,7 +123,7 @@ function describeStartingConsumers(node: string, situation: Situation): string |
 }
 
 function describeDrainWait(
-  { step: { node }, cluster, remaining }: Drain,
+  { step: { node }, cluster, remaining, down }: Drain,
   upcoming: readonly GuestFacts[],
   autostart: string | undefined,
   situation: Situation,
@@ -135,6 +137,7 @@ function describeDrainWait(
   const reasons = [
     (isEmpty ? describeActiveHaMoves(node, listed) : undefined) ?? formatRemainingGuests(node, remaining),
     ...slow.map((guest) => `${formatGuestTitle(guest)} may still be shutting down`),
+    ...down.map(({ guest }) => `${formatGuestTitle(guest)} is stopped for a move, but locked (${guest.lock})`),
     ...work,
     pendingMaintenance,
     autostart,

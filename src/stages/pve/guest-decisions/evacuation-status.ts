@@ -3,7 +3,7 @@ import { listActiveGuestMoves, listMovesOfGuest } from '../../../engine/journal/
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod, isShutdownMethod, mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
@@ -26,11 +26,7 @@ export function listGuestsBlockingDrain({ node, sparesStopped }: DrainStep, situ
 
 /** Returns the guests that are really running and may not go down with their node. */
 export function filterGuestsToEvacuate(guests: readonly GuestFacts[], cluster: ClusterState, situation: Situation): readonly GuestFacts[] {
-  // Guests that are reported as stopped are checked too, because they may have been started since.
-  return guests.filter(
-    (guest) =>
-      (mustEvacuateGuestBeforeReboot(guest, cluster, situation.config) || !mayGuestBeRunning(guest)) && isRunning(guest, situation),
-  );
+  return guests.filter((guest) => chooseEvacuationMethod(guest, cluster, situation.config) !== 'leave' && isRunning(guest, situation));
 }
 
 /** The cluster-wide status is up to ten seconds old, so the node is asked about a guest whose status this run may have outdated. */
@@ -50,10 +46,8 @@ export function recordGuestsLeftOnNode(
   situation: Situation,
 ): readonly GuestAction[] {
   return guests
-    .filter(
-      (guest) => guest.node === node && mayGuestBeRunning(guest) && chooseEvacuationMethod(guest, cluster, situation.config) === 'leave',
-    )
-    .filter(({ vmid }) => findGuestChange(situation.run, vmid) === undefined)
+    .filter((guest) => guest.node === node && chooseEvacuationMethod(guest, cluster, situation.config) === 'leave')
+    .filter((guest) => findGuestChange(situation.run, guest.vmid) === undefined && isRunning(guest, situation))
     .map((guest) => recordChange({ kind: 'guest-left', ...identifyGuest(guest, node) }));
 }
 
