@@ -25,7 +25,6 @@ export function isGuestReadyToEvacuate(
 ): boolean {
   if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
   return remaining.every((other) => {
-    if (other.vmid === guest.vmid) return true;
     const method = chooseEvacuationMethod(other, cluster, config);
     return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other, remaining, cluster));
   });

@@ -173,6 +173,10 @@ test('repeats a failed start five more times, because its disks may not be avail
   );
 });
 
+test('does not shut a VM down again after its command has run, whatever the cause', () => {
+  assert.equal(chooseActionAfterFailedGuestReturn({ ...failure, how: 'halt', why: 'ssh: connection closed' }, 2), 'stays');
+});
+
 test('moves a container again only if SSH failed before it was stopped', () => {
   const causes = [
     'ssh: connect to host 192.0.2.13 port 22: No route to host',

@@ -384,6 +384,28 @@ testReturns([
     'start 101 pve1',
     notBack(100, 101),
   ],
+  [
+    'keeps a consumer stopped while a server without a change is shut down',
+    { guests: [consumer, nas('pve2')], journal: [...shutDown(), ...operated(1, 'halt', 'pve2', 'under-way', 100)] },
+    notBack(100, 101),
+  ],
+  [
+    'starts a consumer of a server that the run has moved',
+    { guests: [consumer, nas('pve3')], journal: [...shutDown(), ...movedAway(100, { home: 'pve2', to: 'pve3' })] },
+    'start 101 pve1',
+    notBack(101),
+  ],
+  [
+    'keeps a consumer that went down with its node stopped too',
+    { guests: [consumer, nas('pve1')], journal: [changed(60, 'guest-left'), ...stopping(5)] },
+    notBack(100, 101),
+  ],
+  [
+    'starts a consumer only after a server that went down with its node',
+    { guests: [consumer, nas('pve1', down)], journal: [changed(60, 'guest-left', 100), ...shutDown()] },
+    'start 100 pve1',
+    notBack(100, 101),
+  ],
   ['waits for shared storage', noStorage, 'remember 101 blockedSinceMs=now', notBack(101)],
   ['waits five minutes for shared storage', { ...noStorage, attempts: blockedFor(justUnder(5)) }, notBack(101)],
   ['starts a guest without its storage after five minutes', { ...noStorage, attempts: blockedFor(5) }, 'start 101 pve1', notBack(101)],

@@ -24,6 +24,7 @@ const going: readonly (readonly [title: string, left: readonly GuestFacts[], now
   ['shuts down guests in reverse start order', [first, second], [103]],
   ['treats a guest with an unreadable configuration as having no start order', [first, unread, last], [105, 104]],
   ['does not wait for a guest that stops with its node', [leaving, first], [106, 102]],
+  ['migrates guests side by side', [mover, guest(107)], [101, 107]],
   ['shuts down no guest while another has yet to migrate', [last, mover], [101]],
 ];
 for (const [title, left, now] of going)
