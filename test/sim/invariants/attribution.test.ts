@@ -97,6 +97,37 @@ test("an operator's request excuses no move that the run asks for afterwards", (
   assert.equal(isOperatorsStop([...displaced, ...runEmpties('pve2')], 'pve2'), false);
 });
 
+test("a container that stops after an operator's migration has failed is the operator's only until the run acts on it", () => {
+  const fails: Entry = { type: 'migration.failed', vmid: 101, title: 'ct 101', why: 'timeout' };
+  assert.equal(isOperatorsStop([operatorMovesGuest, fails]), true);
+  assert.equal(isOperatorsStop([operatorMovesGuest, fails, runMovesGuest]), false);
+  assert.equal(isOperatorsStop([runMovesGuest, fails]), false);
+});
+
+test('invariant 7 accepts a change that a cancelled run has left only if that run listed it', () => {
+  const judgeLeftover = (outstanding: readonly string[]) => {
+    const change: RunEvent = {
+      type: 'loan.taken',
+      loan: { kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1' },
+    };
+    const events: readonly RunEvent[] = [
+      change,
+      { type: 'run.abandoned', outstanding },
+      runBegins,
+      { type: 'run.finished', patched: [], left: [] },
+    ];
+    return judge(
+      7,
+      buildHistory(
+        {},
+        events.map((journal) => ({ journal })),
+      ),
+    );
+  };
+  assert.equal(judgeLeftover(['vm 101 is stopped on pve1']), undefined);
+  assert.equal(judgeLeftover([]), 'the run finished without reverting its temporary change to vm 101');
+});
+
 test('invariants 7, 23 and 24 blame the run for a stop unless an operator caused it', () => {
   const spec: Partial<WorldSpec> = {
     storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
@@ -234,7 +265,10 @@ test('invariant 14 lets name servers stop together only for the turn of a machin
   const judgeStops = (secondNode: string, policy: string, ...before: readonly Entry[]) => {
     const guests = { 101: nameServer('dns1', 'pve1'), 102: nameServer('dns2', secondNode) };
     const entries = [...before, stops(101, 'pve1', 'shutdown'), stops(102, secondNode, 'shutdown')];
-    return judge(14, buildHistory({ guests }, entries, withPolicy(policy)));
+    const history = buildHistory({ guests }, entries, withPolicy(policy));
+    const lines = history.world.guests.all.map(({ inside }) => `nameserver ${inside?.address ?? ''}\n`);
+    history.world.node('pve1').files.set('/etc/resolv.conf', lines.join(''));
+    return judge(14, history);
   };
   assert.equal(judgeStops('pve1', 'shutdown', beginsTurn('before:pve1')), undefined);
   assert.equal(judgeStops('pve1', 'shutdown', beginsTurn('before:pve2')), commonOutage);
