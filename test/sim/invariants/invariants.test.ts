@@ -137,7 +137,7 @@ const planted: readonly Planted[] = [
   {
     bug: 'beginning a node after the window',
     invariant: 9,
-    journal: [planned('upgrade')],
+    journal: [began, planned('upgrade')],
     config: { windows: ['mon 04:00-05:00'], time_zone: 'UTC' },
   },
   { bug: "beginning a node after the run's deadline", invariant: 9, journal: [began, planned('upgrade')], hours: { 1: 25 } },
@@ -222,7 +222,7 @@ test('does not treat a run as late when the clock is set back during a pause', (
   assert.deepEqual(listBrokenInvariants(history({ journal, hours: { 2: 1, 3: 1 }, ahead: { 1: 30 } })), []);
 });
 
-test('lets a consumer lose a slow storage server only after a wait of ten minutes that the journal records', () => {
+test('never lets a consumer lose a slow storage server, however long the run has waited for it', () => {
   const spec: WorldSpec = {
     ...threeNodeWorld,
     storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 101 } },
@@ -245,7 +245,7 @@ test('lets a consumer lose a slow storage server only after a wait of ten minute
     return checkStorageStaysAvailable({ ...run, facts });
   };
   const violation = 'vm 102 lost access to storage when vm 101 went down';
-  assert.equal(findViolation(10, [request, timeout]), undefined);
+  assert.equal(findViolation(10, [request, timeout]), violation);
   assert.equal(findViolation(9, [request, timeout]), violation);
   assert.equal(findViolation(10, [request]), violation);
 });
