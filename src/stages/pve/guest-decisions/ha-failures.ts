@@ -1,6 +1,6 @@
 /** Detects HA moves that will never succeed. The HA manager retries failed moves forever, so the cluster's task list has to show that. */
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import {
   formatClearHaErrorHint,
   formatGuestTitle,
@@ -15,7 +15,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { findFailedHaServices, listHaServices } from '../discovery/ha-settled.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
-import { formatLogHint, type Situation } from './situation.ts';
+import { formatLogHint, type Situation, findRunningTask } from './situation.ts';
 
 /** The HA manager never moves a guest in the `error` state. */
 export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: string): PauseError | undefined {
@@ -49,7 +49,7 @@ function listStoppedHaGuests(node: string, { observed }: Situation): readonly Gu
 /** The HA manager can neither start nor move a guest with a stale lock, such as one left by a power failure. */
 export function findHaGuestStuckOnLock(node: string, situation: Situation): PauseError | undefined {
   const lost = listStoppedHaGuests(node, situation).find(
-    ({ vmid, lock }) => lock !== undefined && !filterRunningTasks(situation.observed.tasks()).some(({ id }) => id === String(vmid)),
+    ({ vmid, lock }) => lock !== undefined && findRunningTask(situation, vmid) === undefined,
   );
   if (lost === undefined) return undefined;
   return new PauseError('guest.lost', {

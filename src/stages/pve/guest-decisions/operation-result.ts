@@ -5,7 +5,6 @@ import {
   didCommandFailBeforeTouchingGuest,
   type GuestStatusOnNode,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
-import { filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
@@ -26,6 +25,7 @@ import {
   type GuestRef,
   type ObservedOperation,
   type Situation,
+  findRunningTask,
 } from './situation.ts';
 import { isAtOrAfter, measureUnpausedMs } from '../../../model/time/age.ts';
 
@@ -117,7 +117,7 @@ export function getOperationUnit({ vmid, attempt }: GuestMove, { run }: Pick<Run
  * guests of a fenced node in the same way.
  */
 function removeStaleLock({ vmid, title, startedAtMs }: GuestMove, guest: GuestRef, situation: Situation): GuestDecision | undefined {
-  const task = filterRunningTasks(situation.observed.tasks()).find(({ id }) => id === String(vmid));
+  const task = findRunningTask(situation, vmid);
   if (task !== undefined) return retryLater(`someone else is migrating ${title} (${task.type} on ${task.node})`);
   const text = `removing the stale "migrate" lock that an interrupted migration left on ${guest.node}; no task is using the guest`;
   // A node that has just booted rejects the unlock until it has quorum, so this may take several rounds.

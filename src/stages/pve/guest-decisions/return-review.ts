@@ -10,11 +10,11 @@ import {
   listVmidsAwaitingStart,
   type TemporaryGuestChange,
 } from '../../../model/run/temporary-change.ts';
-import { closeChange, identifyGuest, recordChange, skipGuest, type GuestAction } from './actions.ts';
+import { closeChange, identifyGuest, recordChange, skipGuest, type GuestAction, rememberGuest } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation, type GuestState, type StoppingGuestState } from './guest-state.ts';
 import { findDuePhase, findNodeWhereStartFailed } from './offline-move.ts';
 import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGuest } from './open-shutdown.ts';
-import { getAttempts, hasBootedSince, isInherited, isUp, type Situation } from './situation.ts';
+import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from './situation.ts';
 
 export interface AwayGuest {
   readonly guest: GuestFacts;
@@ -134,6 +134,7 @@ function reviewStoppedGuest(
   change: ChangeOf<'guest-stopped'>,
   situation: Situation,
 ): AwayGuest | readonly GuestAction[] {
+  if (guest.lock === 'rollback' && findRunningTask(situation, guest.vmid) === undefined) return [giveUpOnRollback(guest)];
   if (!isUp(situation, guest)) return { guest, change, need: 'start' };
   const wasMovedOffline = listMovesOfGuest(situation.run, guest.vmid).some(
     ({ how, end: result, to }) => how === 'offline-migration' && result === 'arrived' && to === guest.node,
@@ -142,6 +143,13 @@ function reviewStoppedGuest(
   if (wasMovedOffline && guest.node !== change.home && situation.config.return_guests)
     return [recordChange({ kind: 'guest-moved', ...identifyGuest(guest, change.home), to: guest.node })];
   return [closeChange(change, { detail: 'it is running' })];
+}
+
+/** Nothing releases the lock of a failed rollback, and the guest must not run on disks from different times. */
+function giveUpOnRollback({ vmid, node }: GuestFacts): GuestAction {
+  const why = 'its rollback did not finish, so only some of its disks may have been rolled back';
+  const advice = `do not start it before you have completed the rollback on ${node} or restored a backup`;
+  return rememberGuest(vmid, { outcome: { kind: 'skipped', why, advice } });
 }
 
 function reviewMovedGuest(

@@ -1,6 +1,6 @@
 /** Defines everything that a decision about guests may depend on. */
 import type { GuestCommandFailureKind, GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
-import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
+import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import type { Config } from '../../../config/sections/top-level.ts';
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
@@ -15,6 +15,7 @@ import type { HaSettleProgress } from '../discovery/ha-settled.ts';
 import type { NodeBootState } from '../discovery/live-guests.ts';
 import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
 import type { RefreshedClusterState } from '../discovery/refresh.ts';
+import type { TaskFacts } from '../../../model/cluster/task.ts';
 
 export type GuestRef = Pick<GuestFacts, 'node' | 'vmid' | 'kind'>;
 
@@ -61,7 +62,8 @@ export interface Observation {
   haActivity(node: string): string | undefined;
   /** Whether the guest is configured as an HA resource, even as one that HA ignores. */
   isHaResource(guest: GuestRef): boolean;
-  tasks(): readonly ClusterTask[];
+  /** The cluster's recent tasks. With a VMID they are read again for that guest, so that they are newer than its status. */
+  tasks(vmid?: number): readonly ClusterTask[];
   taskFailure(upid: string, task: ClusterTask): TaskFailure;
   /** The names of the files in the run directory. */
   logFiles(): readonly string[];
@@ -178,6 +180,10 @@ export function isInherited({ startedAtMs }: GuestMove, { timeline, memory, nowM
 export function isUp({ observed }: Situation, guest: GuestRef): boolean {
   const current = observed.status(guest);
   return current.kind === 'here' && current.status.kind !== 'stopped';
+}
+
+export function findRunningTask({ observed }: Situation, vmid: number): TaskFacts | undefined {
+  return filterRunningTasks(observed.tasks(vmid)).find(({ id }) => id === String(vmid));
 }
 
 export function isUnlockedAndDue(situation: Situation, { vmid, lock }: GuestFacts): boolean {

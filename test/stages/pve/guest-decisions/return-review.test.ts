@@ -25,6 +25,7 @@ import {
   since,
   situate,
   summariseActions,
+  task,
   testReturns,
   testRows,
   timedOut,
@@ -123,6 +124,17 @@ testReturns([
     { guests: [on('pve2')], journal: slowHalt(10) },
     'record guest-moved 101 home=pve1 to=pve2 askedAtMs=-10min',
     ...givenUp,
+  ],
+  [
+    'does not wait for the lock of a failed rollback',
+    { guests: [on('pve1', 101, { ...down, lock: 'rollback' })], journal: shutDown(), tasks: [task('qmrollback', 1)] },
+    'skip 101: its rollback did not finish, so only some of its disks may have been rolled back | do not start it before you have completed the rollback on pve1 or restored a backup',
+    'reached',
+  ],
+  [
+    'waits for a rollback that is still running',
+    { guests: [on('pve1', 101, { ...down, lock: 'rollback' })], journal: shutDown(), tasks: [{ ...task('qmrollback', 1), running: true }] },
+    waiting,
   ],
   ['journals an open shutdown only once', { guests: [on('pve2')], journal: reportedHalt }, ...givenUp],
   [
