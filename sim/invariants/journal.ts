@@ -125,6 +125,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
+      !isKeptStoppedAndReported(guest, journal) &&
       !isReportedAsUnstartable(guest, world, journal),
   );
   return silent === undefined ? undefined : `${silent.title} is not running`;
@@ -154,6 +155,22 @@ function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journ
     .filter(({ loan }) => 'vmid' in loan && loan.vmid === vmid)
     .at(-1);
   return last?.type === 'loan.taken' && 'askedAtMs' in last.loan;
+}
+
+/**
+ * Returns whether the guest must not run: its rollback is unfinished, or it was stopped for a server that is in such a rollback or may
+ * still shut down. The final report lists all open temporary changes.
+ */
+function isKeptStoppedAndReported({ vmid }: SimGuest, journal: RunHistory['journal']): boolean {
+  const open = new Map<number, Extract<TemporaryChange, { kind: 'guest-stopped' }>>();
+  for (const { event } of journal) {
+    if (!('loan' in event && 'vmid' in event.loan)) continue;
+    if (event.type === 'loan.taken' && event.loan.kind === 'guest-stopped') open.set(event.loan.vmid, event.loan);
+    else open.delete(event.loan.vmid);
+  }
+  const own = open.get(vmid);
+  const server = [...open.values()].find(({ title }) => title === own?.sake);
+  return (own?.rollbackTo ?? server?.rollbackTo ?? server?.askedAtMs) !== undefined;
 }
 
 /** Returns whether the journal warns about a lock that somebody else left on the guest, which only an operator may remove. */

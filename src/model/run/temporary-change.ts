@@ -88,6 +88,11 @@ export type TemporaryChange =
       readonly askedAtMs?: number;
       /** The node on which the guest was still running, if that node differs from `home`. */
       readonly on?: string;
+      /**
+       * The snapshot of a rollback that has begun and is not known to have completed. The guest's disks may be from different times, so
+       * proxroll does not start it.
+       */
+      readonly rollbackTo?: string;
     })
   /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
@@ -149,6 +154,12 @@ export type TemporaryGuestChange = Extract<TemporaryChange, { vmid: number }>;
 /** Returns whether the run has stopped waiting for a guest that it asked to shut down, and has reported that the guest may still stop. */
 export function isReportedAsStopping(change: TemporaryChange): boolean {
   return 'askedAtMs' in change;
+}
+
+/** Returns the commands with which an administrator completes a rollback. The guest only starts if the rollback has succeeded. */
+export function formatRollbackCompletion({ guest, vmid, home }: TemporaryGuestChange, snapshot: string): string {
+  const tool = getGuestCliTool(guest);
+  return `on ${home}: ${tool} unlock ${vmid}; ${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`;
 }
 
 interface ChangeFormatters<L> {
@@ -218,13 +229,17 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
         : `once the guest has shut down, on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home}; on ${home}: ${getGuestCliTool(guest)} start ${vmid}`,
   },
   'guest-stopped': {
-    name: ({ title, home }) => `${title} stopped on ${home}`,
-    text: ({ title, home, askedAtMs, on = home }) =>
-      askedAtMs === undefined
+    name: ({ title, home, rollbackTo }) => `${title} ${rollbackTo === undefined ? 'stopped' : 'in a rollback'} on ${home}`,
+    text: ({ title, home, askedAtMs, rollbackTo, on = home }) => {
+      if (rollbackTo !== undefined) return `${title} is stopped on ${home} in an unfinished rollback`;
+      return askedAtMs === undefined
         ? `${title} is stopped on ${home}`
-        : `${title} was asked to shut down on ${home}, and may still do so${on === home ? '' : ` on ${on}`}`,
-    byHand: ({ on, ...change }) =>
-      `${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`,
+        : `${title} was asked to shut down on ${home}, and may still do so${on === home ? '' : ` on ${on}`}`;
+    },
+    byHand: ({ on, ...change }) => {
+      if (change.rollbackTo !== undefined) return formatRollbackCompletion(change, change.rollbackTo);
+      return `${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
+    },
   },
   'guest-left': {
     name: ({ title, home }) => `${title} left on ${home}`,

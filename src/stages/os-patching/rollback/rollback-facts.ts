@@ -4,11 +4,13 @@ import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, ty
 import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
+import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { measureAge, type Age } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
+import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
 import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
@@ -59,6 +61,13 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
 export function assertRollbackAllowed(step: MachineStep, context: RunContext): void {
   const decision = decideGuestRollback(step, context, { isCausedByUpgrade: true });
   if (decision.allowed) return;
+  const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
+  if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)
+    throw new PauseError('check.blocked', {
+      what: `the interrupted rollback of ${step.node} was not repeated, and only some of its disks may have been rolled back`,
+      seen: refusalTexts[decision.reason],
+      next: formatRevertCommand(change),
+    });
   throw new PauseError('check.blocked', {
     what: `${step.node} was not rolled back automatically`,
     seen: refusalTexts[decision.reason],
@@ -84,6 +93,8 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
     ];
   }
   if (name === undefined) return [];
+  if (findUnfinishedRollback(context.state(), guest.vmid) !== undefined)
+    return [`snapshot ${name} was kept; once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);

@@ -17,9 +17,8 @@ import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-j
 import { defineGuestJobStep, type GuestJobTargetAndState, locateStepGuest, readDependenciesOfRunningGuest } from '../steps/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
-import { recoverUnfinishedRollback } from './snapshot-repair.ts';
-import { findGuestChange } from '../../pve/guest-decisions/guest-state.ts';
-import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
+import { getRollbackProgress, recordUnfinishedRollback, recoverUnfinishedRollback } from './snapshot-repair.ts';
+import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { readGuestUptimeS } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
 import { defineMachineStep } from '../steps/define-step.ts';
@@ -110,20 +109,30 @@ async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJob
 export const rollBackGuestHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'the rollback to finish' },
   {
-    run: async (step, { hostShell, unit, guest }, context) => {
+    run: async (step, { hostShell, unit, guest, job }, context) => {
+      const hasBegun = findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
+      if (hasBegun && job.kind === 'succeeded') getRollbackProgress(context).set(step.id, 'succeeded');
+      // The probe of a resumed step may have started a repair, which the next probe follows up.
+      if (job.kind === 'working' || (hasBegun && job.kind !== 'absent')) return;
       assertRollbackAllowed(step, context);
+      const name = getRollbackSnapshotName(step, context) ?? '';
       // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
-      if (findGuestChange(context.state(), guest.vmid) === undefined)
-        await context.record({ type: 'loan.taken', loan: buildStoppedChange(locateStepGuest(step, context)) });
-      await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getRollbackSnapshotName(step, context) ?? ''));
+      await recordUnfinishedRollback(step, name, context);
+      if (!hasBegun) getRollbackProgress(context).set(step.id, 'first-attempt');
+      await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, name));
     },
     satisfied: async (step, tool, context) => {
       const name = getRollbackSnapshotName(step, context) ?? '';
-      if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
+      if (tool.job.kind === 'succeeded' || getRollbackProgress(context).get(step.id) === 'succeeded') {
+        await recordUnfinishedRollback(step, undefined, context);
+        return { yes: true, detail: name };
+      }
       // A second rollback would discard what the guest has written since it started. If the first rollback never happened, the verification
       // step will find the guest still broken.
-      if (tool.job.kind !== 'failed' && (await hasStartedSince(step, tool, context)))
+      if (tool.job.kind !== 'failed' && (await hasStartedSince(step, tool, context))) {
+        await recordUnfinishedRollback(step, undefined, context);
         return { yes: true, detail: 'the guest has already been started again' };
+      }
       return (
         (await recoverUnfinishedRollback(step, tool, name, context)) ?? {
           yes: false,

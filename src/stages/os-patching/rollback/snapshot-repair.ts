@@ -6,16 +6,21 @@ import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
+import { formatRollbackCompletion } from '../../../model/run/temporary-change.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
+import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
+import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { guestSnapshotStateQuery, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
-import { isGuestStopped, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
+import { isGuestStopped, locateStepGuest, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     stepsWithSnapshotRepair?: Set<StepId>;
+    rollbackProgress?: Map<StepId, 'first-attempt' | 'succeeded'>;
   }
 }
 
@@ -86,17 +91,35 @@ export async function recoverUnfinishedRollback(
   name: string,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
-  const { hostShell, guest, job } = tool;
+  const { guest, job } = tool;
   const leftovers = await readSnapshotLeftovers(tool, name, 'rollback');
+  if (leftovers.kind !== 'none') {
+    getRollbackProgress(context).delete(step.id);
+    // Release 0.4.0 and older did not journal that a rollback had begun.
+    await recordUnfinishedRollback(step, name, context);
+  }
   const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
   if (repair !== undefined || job.kind !== 'failed') return repair;
+  // Proxmox VE locks the guest before it touches a disk. After any other attempt, somebody may have removed that lock.
+  if (getRollbackProgress(context).get(step.id) === 'first-attempt') await recordUnfinishedRollback(step, undefined, context);
   const what = `${step.node} could not be rolled back to its snapshot`;
-  if (leftovers.kind === 'none')
+  if (findUnfinishedRollback(context.state(), guest.vmid) === undefined)
     throw new PauseError('rejoin.deadline', { what, seen: job.cause, next: "check the guest's task log in Proxmox VE" });
-  const cli = getGuestCliTool(guest.kind);
   throw new PauseError('rejoin.deadline', {
-    what: `${what}, and stays locked because only some of its disks may have been rolled back`,
+    what: `${what}, and stays ${leftovers.kind === 'none' ? 'stopped' : 'locked'} because only some of its disks may have been rolled back`,
     seen: job.cause,
-    next: `fix the cause, then on ${hostShell.host.name}: ${cli} unlock ${guest.vmid}; ${cli} rollback ${guest.vmid} ${name}; ${cli} start ${guest.vmid}`,
+    next: `fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
   });
+}
+
+/** Returns what only this process knows about each rollback: that it has watched the only attempt from its start, or has seen one succeed. */
+export function getRollbackProgress({ perRun }: RunContext): Map<StepId, 'first-attempt' | 'succeeded'> {
+  return (perRun.rollbackProgress ??= new Map());
+}
+
+/** Journals that the guest's rollback to `snapshot` has begun, or with `undefined` that all its disks are from the same time. */
+export async function recordUnfinishedRollback(step: MachineStep, snapshot: string | undefined, context: RunContext): Promise<void> {
+  const change = buildStoppedChange(locateStepGuest(step, context));
+  if (findUnfinishedRollback(context.state(), change.vmid) === snapshot) return;
+  await context.record({ type: 'loan.taken', loan: { ...change, ...omitUndefined({ rollbackTo: snapshot }) } });
 }

@@ -34,7 +34,12 @@ export interface StoppingGuestState {
   readonly then: RestingGuestState;
 }
 
-export type GuestState = RestingGuestState | StoppingGuestState | { readonly state: 'operating'; readonly operation: GuestMove };
+export type GuestState =
+  | RestingGuestState
+  | StoppingGuestState
+  /** Its rollback has begun and is not known to have completed. The run does not start it, whether or not it is locked. */
+  | { readonly state: 'rolling-back'; readonly snapshot: string }
+  | { readonly state: 'operating'; readonly operation: GuestMove };
 
 export interface GuestJournal {
   readonly run: Pick<RunState, 'guests' | 'loans' | 'loanedAtMs' | 'steps'>;
@@ -46,6 +51,8 @@ export function deriveGuestState(journal: GuestJournal, vmid: number): GuestStat
   const last = moves.at(-1);
   if (last?.end === 'under-way') return { state: 'operating', operation: last };
   const change = findGuestChange(journal.run, vmid);
+  const snapshot = findUnfinishedRollback(journal.run, vmid);
+  if (snapshot !== undefined) return { state: 'rolling-back', snapshot };
   const phase = findOfflineMovePhase(moves);
   const resting: RestingGuestState = phase === undefined ? getStateOfChange(change) : { state: 'mid-move', phase };
   const request = findRequestInChange(change, last, journal) ?? findRequestInOperations(moves, change);
@@ -55,6 +62,12 @@ export function deriveGuestState(journal: GuestJournal, vmid: number): GuestStat
 /** Returns what the run has to undo for the guest. */
 export function findGuestChange({ loans }: Pick<RunState, 'loans'>, vmid: number): TemporaryGuestChange | undefined {
   return loans.find((change): change is TemporaryGuestChange => 'vmid' in change && change.vmid === vmid);
+}
+
+/** Returns the snapshot of the guest's rollback, if that has begun and is not known to have completed. */
+export function findUnfinishedRollback(run: Pick<RunState, 'loans'>, vmid: number): string | undefined {
+  const change = findGuestChange(run, vmid);
+  return change?.kind === 'guest-stopped' ? change.rollbackTo : undefined;
 }
 
 /** Returns the phase with which the guest's move has to continue if the guest is down. */

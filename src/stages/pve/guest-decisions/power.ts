@@ -73,11 +73,11 @@ function startJob(guest: GuestRef, command: 'shutdown' | 'start' | 'restart', si
   return { kind: 'start-job', guest, unit: getUnit(guest, situation), command };
 }
 
-function getJob(guest: GuestRef, situation: Situation): SystemdJobState {
+export function getJob(guest: GuestRef, situation: Situation): SystemdJobState {
   return situation.observed.job(getUnit(guest, situation), guest.node);
 }
 
-function removeOwnJob(guest: GuestRef, situation: Situation): readonly GuestAction[] {
+export function removeOwnJob(guest: GuestRef, situation: Situation): readonly GuestAction[] {
   return removeJob(guest.node, getUnit(guest, situation), getJob(guest, situation));
 }
 

@@ -1,24 +1,28 @@
 /** Compares the state of each moved or stopped guest with what is observed, and decides what the guest still needs. */
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
+import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { describeStayOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
 import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import {
+  formatRevertCommand,
   isAwaitingOfflineServer,
   isReportedAsStopping,
   listVmidsAwaitingStart,
   type TemporaryGuestChange,
 } from '../../../model/run/temporary-change.ts';
-import { closeChange, identifyGuest, recordChange, skipGuest, type GuestAction, rememberGuest } from './actions.ts';
+import { closeChange, identifyGuest, recordChange, skipGuest, type GuestAction, rememberGuest, warn } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation, type GuestState, type StoppingGuestState } from './guest-state.ts';
 import { findDuePhase, findNodeWhereStartFailed } from './offline-move.ts';
 import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGuest } from './open-shutdown.ts';
+import { getJob, removeOwnJob } from './power.ts';
 import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from './situation.ts';
 
 export interface AwayGuest {
   readonly guest: GuestFacts;
   readonly change: TemporaryGuestChange;
+  /** `time-to-stop`: a shutdown or a rollback has to end first. */
   readonly need: 'time-to-stop' | 'start' | 'move' | 'ha-state' | 'ha-move';
 }
 
@@ -89,7 +93,9 @@ export function reviewGuest(
     case 'guest-left':
       return isUp(situation, guest) ? [closeChange(change, { detail: 'it is running' })] : { guest, change, need: 'start' };
     case 'guest-stopped':
-      return reviewStoppedGuest(guest, change, situation);
+      return state.state === 'rolling-back'
+        ? reviewRollback(guest, change, situation)
+        : reviewStoppedGuest(guest, change, state, situation);
     case 'guest-moved':
       return reviewMovedGuest(guest, change, state, situation);
     case 'ha-stopped':
@@ -132,23 +138,55 @@ function giveUpOnShutdown(
 function reviewStoppedGuest(
   guest: GuestFacts,
   change: ChangeOf<'guest-stopped'>,
+  state: GuestState,
   situation: Situation,
 ): AwayGuest | readonly GuestAction[] {
-  if (guest.lock === 'rollback' && findRunningTask(situation, guest.vmid) === undefined) return [giveUpOnRollback(guest)];
-  if (!isUp(situation, guest)) return { guest, change, need: 'start' };
+  // The journal does not show a rollback by the administrator, or by release 0.4.0 or older.
+  if (guest.lock === 'rollback' && findRunningTask(situation, guest.vmid) === undefined)
+    return [giveUpOnRollback(guest, `do not start it before you have completed the rollback on ${guest.node} or restored a backup`)];
+  if (!isUp(situation, guest)) return keepStoppedForServerInRollback(change, situation) ?? { guest, change, need: 'start' };
   const wasMovedOffline = listMovesOfGuest(situation.run, guest.vmid).some(
     ({ how, end: result, to }) => how === 'offline-migration' && result === 'arrived' && to === guest.node,
   );
   // An administrator or its new node has started a guest that was migrated while it was stopped. It moves back like any running guest.
   if (wasMovedOffline && guest.node !== change.home && situation.config.return_guests)
     return [recordChange({ kind: 'guest-moved', ...identifyGuest(guest, change.home), to: guest.node })];
-  return [closeChange(change, { detail: 'it is running' })];
+  return [...warnOfExpiredShutdown(guest, change, state, situation), closeChange(change, { detail: 'it is running' })];
+}
+
+/** A shutdown can expire before the run has ever reported it as open, for example while a step waits for a restart. */
+function warnOfExpiredShutdown(
+  guest: GuestFacts,
+  change: ChangeOf<'guest-stopped'>,
+  state: GuestState,
+  situation: Situation,
+): readonly GuestAction[] {
+  if (state.state !== 'stopping' || !state.wasDelivered || isReportedAsStopping(change)) return [];
+  if (assessShutdown(guest, state, situation) !== 'expired') return [];
+  const what = 'was asked to shut down and may still do so, but the run no longer waits for that';
+  return [warn(change.title, what, formatRevertCommand({ ...change, on: guest.node, askedAtMs: state.requestedAtMs }))];
+}
+
+/** Only the result of the run's own job shows that a rollback has completed. A missing lock does not, because anybody can remove it. */
+function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, situation: Situation): AwayGuest | readonly GuestAction[] {
+  const giveUp = [giveUpOnRollback(guest, `fix the cause, then ${formatRevertCommand(change)}`)];
+  if (!getNodeOrThrow(situation.observed.cluster().snapshot, guest.node).online) return giveUp;
+  const { kind } = getJob(guest, situation);
+  if (kind === 'working') return { guest, change, need: 'time-to-stop' };
+  const { rollbackTo: _snapshot, ...rolledBack } = change;
+  if (kind === 'succeeded') return [recordChange(rolledBack), ...removeOwnJob(guest, situation)];
+  return [...removeOwnJob(guest, situation), ...(isUp(situation, guest) ? [closeChange(change, { detail: 'it is running' })] : giveUp)];
+}
+
+function keepStoppedForServerInRollback({ vmid, sake }: ChangeOf<'guest-stopped'>, { run }: Situation): readonly GuestAction[] | undefined {
+  if (!run.loans.some((other) => other.kind === 'guest-stopped' && other.title === sake && other.rollbackTo !== undefined))
+    return undefined;
+  return [skipGuest(vmid, `its disks are on ${sake}, whose rollback did not finish`)];
 }
 
 /** Nothing releases the lock of a failed rollback, and the guest must not run on disks from different times. */
-function giveUpOnRollback({ vmid, node }: GuestFacts): GuestAction {
+function giveUpOnRollback({ vmid }: GuestFacts, advice: string): GuestAction {
   const why = 'its rollback did not finish, so only some of its disks may have been rolled back';
-  const advice = `do not start it before you have completed the rollback on ${node} or restored a backup`;
   return rememberGuest(vmid, { outcome: { kind: 'skipped', why, advice } });
 }
 

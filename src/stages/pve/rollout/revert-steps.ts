@@ -167,8 +167,13 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
     ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
-  // Nodes that serve storage to stopped guests are handled first, because those guests cannot start without the storage.
-  const servesStorage = (node: string) => Number(loans.some((change) => isStoppedFor(change, node)));
+  // Nodes that serve storage to stopped guests, or host a guest that does, are handled first, because nothing starts without its storage.
+  const listMachines = (node: string) => [
+    node,
+    ...loans.flatMap((change) => ('vmid' in change && change.home === node ? [change.title] : [])),
+  ];
+  const servesStorage = (node: string) =>
+    Number(listMachines(node).some((machine) => loans.some((change) => isStoppedFor(change, machine))));
   const homes = [...new Set(guests.flatMap((kind) => nodes(kind)))].sort((one, other) => servesStorage(other) - servesStorage(one));
   const awaited = [...new Set(loans.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];
   return [

@@ -1,7 +1,7 @@
 import type { MachineStep } from '../../../../src/model/plan/step.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
 import { listChangesToRevert, recordManuallyStoppedGuests } from '../../../../src/stages/pve/guest-decisions/return-review.ts';
-import { volume } from '../../../builders.ts';
+import { node, volume } from '../../../builders.ts';
 import {
   askHaToMove,
   changed,
@@ -31,6 +31,7 @@ import {
   timedOut,
   type World,
 } from './rounds.ts';
+import type { SystemdJobState } from '../../../../src/stages/debian/systemd-job.ts';
 import type { PastEvent } from './situations.ts';
 
 const slowShutdown = (vmid: number, home: string, ago = 5): readonly PastEvent[] => [
@@ -414,3 +415,54 @@ testRows<World>(
   ],
   (world) => summariseActions(recordManuallyStoppedGuests('pve1', situate(world))),
 );
+
+const inRollback = (job: SystemdJobState, world: World = {}): World => ({
+  guests: [on('pve1', 101, down)],
+  journal: [changed(5, 'guest-stopped', 101, { rollbackTo: 'before' })],
+  facts: { job: () => job },
+  ...world,
+});
+const leftInRollback =
+  'skip 101: its rollback did not finish, so only some of its disks may have been rolled back | fix the cause, then on pve1: qm unlock 101; qm rollback 101 before && qm start 101';
+const stoppedForNas = (details: { readonly rollbackTo?: string }, sake = 'vm 100 (nas)'): World => ({
+  guests: [on('pve1', 101, down), on('pve2', 100, down)],
+  journal: [serverOffline, ...shutDown(101, { sake }), changed(5, 'guest-stopped', 100, { home: 'pve2', ...details })],
+});
+
+testReturns([
+  ['does not start an unlocked guest whose rollback is unfinished', inRollback({ kind: 'absent' }), leftInRollback, 'reached'],
+  ['waits for the job of a rollback', inRollback({ kind: 'working' }), waiting],
+  [
+    'starts a guest once the job of its rollback has succeeded',
+    inRollback({ kind: 'succeeded' }),
+    'record guest-stopped 101 home=pve1',
+    'remove succeeded proxroll-guest-101-r1-0 on pve1',
+    'start 101 pve1',
+    waiting,
+  ],
+  [
+    'leaves a guest running that somebody has started after its rollback',
+    inRollback({ kind: 'absent' }, { guests: [on('pve1')] }),
+    ...isRunning,
+  ],
+  [
+    'does not wait for a rollback on a node that is offline',
+    inRollback({ kind: 'working' }, { cluster: { nodes: [node('pve1', { online: false }), node('pve2')] } }),
+    leftInRollback,
+    'reached',
+  ],
+  [
+    'does not start the consumer of a server whose rollback is unfinished',
+    stoppedForNas({ rollbackTo: 'before' }),
+    'skip 101: its disks are on vm 100 (nas), whose rollback did not finish',
+    'reached',
+  ],
+  ['starts the consumer of another server', stoppedForNas({ rollbackTo: 'before' }, 'omv'), 'start 101 pve1', waiting],
+  ['starts the consumer of a server that is not in a rollback', stoppedForNas({}), 'start 101 pve1', waiting],
+  [
+    'warns of a shutdown that has expired before it was reported',
+    { guests: [on('pve1')], journal: [changed(31, 'guest-stopped')] },
+    'warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | once the guest has shut down, on pve1: qm start 101',
+    ...isRunning,
+  ],
+]);

@@ -43,6 +43,10 @@ interface Case {
 const waiting = notBack(101);
 const gone = ['close 101: the guest no longer exists gone=true', 'reached'];
 const isRunning = ['close 101: it is running', 'reached'];
+const mayStillStop = (node: string): readonly string[] => [
+  `warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | once the guest has shut down, on ${node}: qm start 101`,
+  ...isRunning,
+];
 const isBack = ['close 101: it is back', 'reached'];
 const start = (node: string): readonly string[] => [`start 101 ${node}`, waiting];
 const move = (from: string, how?: 'offline-migration'): readonly string[] => [...moveHome(101, `${from}>pve1`, how), waiting];
@@ -158,7 +162,13 @@ const casesByState: Readonly<Record<GuestState['state'], readonly [Case, ...Case
       title: 'asked to shut down 45 minutes ago',
       journal: [changed(45, 'guest-stopped'), ...operated(45, 'shutdown', 'pve1', timedOut)],
       guest: on('pve1'),
-      expected: { running: isRunning, stopped: start('pve1'), 'on another node': isRunning, deleted: gone, restarted: isRunning },
+      expected: {
+        running: mayStillStop('pve1'),
+        stopped: start('pve1'),
+        'on another node': mayStillStop('pve3'),
+        deleted: gone,
+        restarted: isRunning,
+      },
     },
     {
       title: 'asked to shut down by a restart or a rollback',
@@ -224,6 +234,23 @@ const casesByState: Readonly<Record<GuestState['state'], readonly [Case, ...Case
         running: isRunning,
         stopped: ['remember haProgress=(sinceMs=now services=1)', `${waiting}; HA guests not running yet: vm 101 on pve1`],
         'on another node': ['record ha-moved 101 home=pve1', ...askHa],
+        deleted: gone,
+        restarted: isRunning,
+      },
+    },
+  ],
+  'rolling-back': [
+    {
+      title: 'unlocked after its rollback has failed',
+      journal: [changed(5, 'guest-stopped', 101, { rollbackTo: 'before' })],
+      guest: on('pve1'),
+      expected: {
+        running: isRunning,
+        stopped: [
+          'skip 101: its rollback did not finish, so only some of its disks may have been rolled back | fix the cause, then on pve1: qm unlock 101; qm rollback 101 before && qm start 101',
+          'reached',
+        ],
+        'on another node': isRunning,
         deleted: gone,
         restarted: isRunning,
       },

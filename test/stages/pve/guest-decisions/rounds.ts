@@ -45,7 +45,7 @@ function identify(vmid: number): Pick<GuestFacts, 'vmid' | 'kind'> & { readonly 
   return { vmid, kind: facts.kind, title: formatGuestTitle(facts) };
 }
 
-type ChangeDetails = Partial<Record<'home' | 'to' | 'sake' | 'on' | 'requested', string>> & { readonly askedAtMs?: number };
+type ChangeDetails = Partial<Record<'home' | 'to' | 'sake' | 'on' | 'requested' | 'rollbackTo', string>> & { readonly askedAtMs?: number };
 
 /** Unless `details` says otherwise, the guest belongs on pve1, and was moved to pve2. */
 export function buildChange(kind: TemporaryGuestChange['kind'], vmid = 101, details: ChangeDetails = {}): TemporaryGuestChange {
@@ -166,6 +166,7 @@ export function situate(world: World): Situation {
     tasks: () => world.tasks ?? [],
     boot: () => ({ uptimeS: 864_000, isRecent: false, startsGuests: false, pveGuestsState: 'active' }),
     operation: () => ({ job: { kind: 'working' }, watchedMs: 0, targetOfflineMs: 0 }),
+    job: () => ({ kind: 'absent' }),
     isHeldInMaintenance: () => false,
     isHaResource: () => true,
     gate: () => ({ kind: 'proceed' }),
