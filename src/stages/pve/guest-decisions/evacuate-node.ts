@@ -8,7 +8,13 @@ import { act, decideFirst, end, requestPause, type GuestDecision, type WaitingOu
 import { findReasonToGiveUp, hasExtraTime } from './after-drain-operation.ts';
 import { decideCapacityMove, decideDeparture, listReadyCapacityMoves } from './departure.ts';
 import { watchForStall } from './drain-stall.ts';
-import { describeStartingGuests, formatRemainingGuests, listGuestsBlockingDrain, recordGuestsLeftOnNode } from './evacuation-status.ts';
+import {
+  describeAutostart,
+  describeStartingGuests,
+  formatRemainingGuests,
+  listGuestsBlockingDrain,
+  recordGuestsLeftOnNode,
+} from './evacuation-status.ts';
 import {
   buildStepResult,
   describeActiveHaMoves,
@@ -119,7 +125,7 @@ function describeStartingConsumers(node: string, situation: Situation): string |
   const { serverLocations = [] } = situation.cachedCluster;
   const mayServeStorage = ({ vmid }: GuestFacts): boolean =>
     findStorageServer(vmid, situation) !== undefined || serverLocations.some(({ stoppedVmids }) => stoppedVmids?.includes(vmid));
-  return guests.some((guest) => guest.node === node && mayServeStorage(guest)) ? situation.observed.autostart(node, guests) : undefined;
+  return guests.some((guest) => guest.node === node && mayServeStorage(guest)) ? describeAutostart(node, situation) : undefined;
 }
 
 function describeDrainWait(
@@ -145,6 +151,7 @@ function describeDrainWait(
   return {
     kind: 'waiting',
     waitingFor: reasons.filter((reason) => reason !== undefined).join('; '),
+    isNodeOffline: !getNodeOrThrow(cluster, node).online,
     progress: [
       remaining.map((guest) => [guest.vmid, guest.lock, slow.includes(guest)]),
       autostart !== undefined,

@@ -53,8 +53,16 @@ export function recordGuestsLeftOnNode(
 
 /** Describes the guests that a node with no running guest is about to start, or that the HA manager has not started yet. */
 export function describeStartingGuests(node: string, situation: Situation): string | undefined {
-  const { observed } = situation;
-  return observed.autostart(node, observed.cluster().guests) ?? describePendingHaContainerStart(node, situation);
+  return describeAutostart(node, situation) ?? describePendingHaContainerStart(node, situation);
+}
+
+/** Until a booted node has rejoined and reported its guests, they keep the status from before the boot, which gives no sign of it. */
+export function describeAutostart(node: string, { observed }: Situation): string | undefined {
+  const { guests, snapshot: cluster, booted } = observed.cluster();
+  const starting = observed.autostart(node, guests);
+  if (starting !== undefined) return starting;
+  const isStatusOutdated = booted.has(node) || !getNodeOrThrow(cluster, node).online;
+  return isStatusOutdated && observed.boot(node).startsGuests ? `${node} has booted and has not started its guests yet` : undefined;
 }
 
 /** Returns whether the node is drained, without changing anything. */

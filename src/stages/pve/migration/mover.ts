@@ -74,7 +74,10 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
     if (key !== lastProgress.key || state !== lastProgress.state) lastProgress = { key, state, sinceMs: now };
     if (error === undefined) {
       lastResponseMs = now;
-      activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
+      // A round can succeed without asking a node that is still offline.
+      const isStillOffline = result.kind === 'waiting' && result.isNodeOffline === true && activeWarning?.subject === step.node;
+      if (!isStillOffline)
+        activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
     if (result.kind === 'reached' || now >= deadlineMs) return { value: result };
     if (context.stop.aborted) throw new ProcessStoppedError(step);

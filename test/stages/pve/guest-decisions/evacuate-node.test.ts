@@ -45,12 +45,34 @@ test('asks a node that is listed as offline, so that its silence is reported', (
   assert.throws(() => decideGuestActions({ goal: 'off-node', step: drainStep }, situation), /pve1 does not answer/);
 });
 
+test('says whether the node that it waits for is offline', () => {
+  const outcomes = [{ nodes: offline }, {}].map((given) => {
+    const situation = buildDrainSituation({ ...given, journal: [maintenanceOf('pve1')], cluster: { ha: unknownValue('no answer') } });
+    const { outcome } = decideGuestActions({ goal: 'off-node', step: drainStep }, situation);
+    return outcome?.kind === 'waiting' && outcome.isNodeOffline;
+  });
+  assert.deepEqual(outcomes, [true, false]);
+});
+
+const bootState = (startsGuests: boolean) => () => ({ uptimeS: 3, isRecent: true, startsGuests, pveGuestsState: 'inactive' });
+const justBooted = () => ({ snapshot: clusterState({ guests: [] }), guests: [], booted: new Set(['pve1']) });
+
 testDecisions([
+  [
+    'a booted node that has not rejoined is not drained',
+    { nodes: offline, facts: { boot: bootState(true) } },
+    'wait: pve1 has booted and has not started its guests yet',
+  ],
+  [
+    'a booted node that has rejoined is not drained before it has started its guests',
+    { facts: { cluster: justBooted, boot: bootState(true) } },
+    'wait: pve1 has booted and has not started its guests yet',
+  ],
   ['does not list the guests without news', { facts: { hasNews: () => false, cluster: neverAsked } }, 'unchanged'],
   ['an empty node is drained', { guests: [on('pve2', 102)] }, 'reached yes=true'],
   [
     'reads the cluster again if the empty node has rebooted',
-    { facts: { cluster: () => ({ snapshot: clusterState({ guests: [] }), guests: [], booted: new Set(['pve1']) }) } },
+    { facts: { cluster: justBooted, boot: bootState(false) } },
     'refresh-cluster',
     'reached yes=true',
   ],
