@@ -195,6 +195,9 @@ function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFr
     ({ vmid, home }) =>
       getAttempts(situation, vmid).blockedSinceMs !== undefined && cluster.nodes.some(({ name, online }) => name === home && online),
   );
+  // HA takes no guest back to an offline node, and reports no error. The node is asked, so that its silence is reported and ends the wait.
+  const stranded = away.find((one) => isLeftToHa(one) && !getNodeOrThrow(cluster, one.change.home).online);
+  if (stranded !== undefined && operations.length === 0 && !isAnyBlocked) situation.observed.boot(stranded.change.home);
   const isRefreshDue = isAnyBlocked && nowMs - (memory.clusterReadAtMs ?? memory.beganAtMs) >= clusterRefreshIntervalMs;
   return {
     actions: [

@@ -135,6 +135,34 @@ testReturns([
   ],
 ]);
 
+const haUnknown = 'the HA manager reports pve1 as unknown, and its local resource manager is in active mode';
+const suspended: World = {
+  guests: [on('pve1', 101, { ...down, ...haIgnores })],
+  journal: [changed(60, 'ha-stopped')],
+  haNodes: { pve1: { state: 'unknown' } },
+  cluster: { nodes: offline('pve1') },
+  facts: { boot: (node) => assert.fail(`${node} does not answer`) },
+};
+
+test('asks the offline node of an HA guest, so that its silence is reported', () => {
+  assert.throws(() => playReturn(suspended), /pve1 does not answer/);
+});
+
+// An HA guest whose node does not accept it.
+testReturns([
+  ['does not ask a node that is online', { ...suspended, cluster: {} }, progressed, `${notBack(101)}; ${haUnknown}`],
+  [
+    'does not ask an offline node while another guest is starting',
+    {
+      ...suspended,
+      guests: [...(suspended.guests ?? []), on('pve2', 102, down)],
+      journal: [changed(60, 'ha-stopped'), ...starting(102, 'pve2')],
+    },
+    progressed,
+    `${notBack(101, 102)}; ${haUnknown}`,
+  ],
+]);
+
 // Before a pause.
 testReturns([
   ['moves no running guest before a pause', { guests: [on('pve2')], journal: movedAway(), memory: paused }, pauses],
