@@ -18,12 +18,16 @@ async function resumeWithBrokenGuest(name: string) {
 test('keeps the data and the snapshot of a guest whose turn 0.3.0 paused for hours', async () => {
   const { log, snapshots } = await resumeWithBrokenGuest('paused-for-hours-in-the-turn-of-a-node-with-patched-guests');
   assert.doesNotMatch(log, /roll-back/);
-  assert.match(log, /vm 121 \(sql\): failed: .*\(8 h \d+ min old, too old for an automatic rollback\).*qm rollback 121 proxroll-/);
+  assert.match(
+    log,
+    /vm 121 \(sql\): failed: .*\(probably 8 h \d+ min old, which is too uncertain for an automatic rollback\).*qm rollback 121 proxroll-/,
+  );
   assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);
 });
 
-test('verifies and rolls back such a guest before the nodes when the pause was short and no node has begun', async () => {
+test('verifies such a guest before the nodes when no node has begun, but does not roll it back, as 0.3.0 recorded no uptime', async () => {
   const { log, snapshots } = await resumeWithBrokenGuest('paused-between-the-upgrade-and-the-restart-of-a-guest');
-  assert.match(log, /vm 121 \(sql\)\/roll-back: done[^]*pve2, before its upgrade/);
-  assert.deepEqual(snapshots, []);
+  assert.match(log, /vm 121 \(sql\): failed: .*\(probably 12 min \d+ s old, .*qm rollback 121 proxroll-[^]*pve2, before its upgrade/);
+  assert.doesNotMatch(log, /roll-back/);
+  assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);
 });
