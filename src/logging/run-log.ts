@@ -181,9 +181,15 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       if (event.refused !== undefined && event.outstanding.length === 0)
         return warning(`run ended before it patched anything: ${event.refused}`);
       const remaining = formatRemainingMachineWork((event.unfinished ?? []).map(({ node, left }) => `${node}: ${left.join('; ')}`));
+      const downtime = formatGuestDowntimes(state)
+        .map((text) => `; ${text}`)
+        .join('');
       return event.outstanding.length === 0
-        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone${remaining}`)
-        : { level: 'err', text: `run cancelled${formatCaller(event)}; undo by hand: ${event.outstanding.join('; ')}${remaining}` };
+        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone${downtime}${remaining}`)
+        : {
+            level: 'err',
+            text: `run cancelled${formatCaller(event)}${downtime}; undo by hand: ${event.outstanding.join('; ')}${remaining}`,
+          };
     }
     default:
       return event satisfies never;

@@ -118,7 +118,12 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         kind: 'abandoned',
         severity: event.outstanding.length === 0 && !hasRunFailuresOrHealthProblems(state) ? 'warning' : 'error',
         outcome: `${[formatDrainOutcome(state) ?? 'cancelled', ...describeFailedMachines(state)].join(', ')}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
-        text: state.manualNode === undefined ? 'Updates that were already installed are not rolled back, unless they broke a guest.' : '',
+        text: [
+          ...(state.manualNode === undefined
+            ? ['Updates that were already installed are not rolled back, unless they broke a guest.']
+            : []),
+          ...formatGuestDowntimes(state).map((text) => `${capitalizeSentence(text)}.`),
+        ].join(' '),
         facts: toNotificationFacts(
           ...event.outstanding.map((text): NameValuePair => ['undo by hand', text]),
           ...listMachineResultNotificationFacts(state),

@@ -144,7 +144,7 @@ function stripRunDetails(state: RunState): RunState {
       stepState.step.kind === 'upgrade' ? { ...stepState, step: { ...stepState.step, set: emptyPackageSet } } : stepState,
     ]),
   );
-  const stripped = { steps, waves: [], findings: [], guests: [], returned: [] };
+  const stripped = { steps, waves: [], findings: [], guests: [], returned: [], clockPeriods: [], droppedSteps: [] };
   return { ...state, ...stripped, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
 }
 

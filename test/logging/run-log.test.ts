@@ -240,11 +240,15 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     ],
   ],
   'run.abandoned': [
-    [{ type: 'run.abandoned', outstanding: [] }, 'warning', 'run cancelled: all temporary changes are undone'],
+    [
+      { type: 'run.abandoned', outstanding: [] },
+      'warning',
+      'run cancelled: all temporary changes are undone; downtime: ct 200 (web) for 9 s',
+    ],
     [
       { type: 'run.abandoned', outstanding: ['pve2 is in HA maintenance'] },
       'err',
-      'run cancelled; undo by hand: pve2 is in HA maintenance',
+      'run cancelled; downtime: ct 200 (web) for 9 s; undo by hand: pve2 is in HA maintenance',
     ],
   ],
 };

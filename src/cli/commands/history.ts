@@ -77,6 +77,6 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
 
 async function showRun(session: CliSession, run: string, json: boolean): Promise<void> {
   const { entries } = await (await session.connectForRecords()).readRun(run);
-  if (json) session.printJson(entries);
+  if (json) session.printJson(entries.map(({ clock, ...entry }) => entry));
   else session.print(formatFullRunLog(entries, session.globals.debug));
 }

@@ -8,7 +8,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { FileTooLargeError, DiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
-import type { ClockReading, ClockStamp } from '../../model/time/clock-changes.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { Timekeeper } from './timekeeper.ts';
 
 /** Increase this when the meaning of an entry changes. A journal with a different version is refused. */
@@ -29,7 +29,10 @@ export class Journal {
     clock: Clock,
     parsed: ParsedJournal,
   ) {
-    this.timekeeper = new Timekeeper(clock, parsed.clockReadings);
+    this.timekeeper = new Timekeeper(
+      clock,
+      parsed.entries.map(({ at, clock: stamp }) => ({ atMs: at, stamp })),
+    );
     this.#state = parsed.state;
     this.#seq = parsed.entries.length;
     this.#hash = parsed.lastHash;
@@ -41,7 +44,10 @@ export class Journal {
    * @throws DiskFullAtStartError
    */
   static async begin(store: StateStore, clock: Clock, began: RunEvent & { type: 'run.began' }): Promise<Journal> {
-    const { line } = serializeEntry({ v: journalVersion, seq: 0, at: clock.now(), event: began }, clock.uptime?.(), '');
+    const { line } = serializeEntry(
+      { v: journalVersion, seq: 0, at: clock.now(), event: began, ...omitUndefined({ clock: clock.uptime?.() }) },
+      '',
+    );
     try {
       await store.append(getJournalPath(began.run), line);
     } catch (error) {
@@ -88,9 +94,9 @@ export class Journal {
 
   async #write(event: RunEvent): Promise<void> {
     const reading = this.timekeeper.read();
-    const entry: JournalEntry = { v: journalVersion, seq: this.#seq, at: reading.atMs, event };
+    const entry: JournalEntry = { v: journalVersion, seq: this.#seq, at: reading.atMs, event, ...omitUndefined({ clock: reading.stamp }) };
     const next = applyJournalEntry(this.#state, entry);
-    const { line, hash } = serializeEntry(entry, reading.stamp, this.#hash);
+    const { line, hash } = serializeEntry(entry, this.#hash);
     await this.store.append(getJournalPath(this.#state.run), line);
     this.timekeeper.confirm(reading);
     this.#state = next;
@@ -103,8 +109,6 @@ export class Journal {
 export interface ParsedJournal {
   readonly state: RunState;
   readonly entries: readonly JournalEntry[];
-  /** One reading for each entry. */
-  readonly clockReadings: readonly ClockReading[];
   readonly lastHash: string;
   /** The length of an incomplete last line, or 0 if there is none. */
   readonly tornBytes: number;
@@ -114,7 +118,6 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   const end = text.lastIndexOf('\n') + 1;
   const cached = lastRead?.run === run && text.startsWith(lastRead.text) ? lastRead : undefined;
   const entries: JournalEntry[] = [...(cached?.entries ?? [])];
-  const clockReadings: ClockReading[] = [...(cached?.clockReadings ?? [])];
   let state = cached?.state;
   const reduce = createJournalReducer(state);
   let lastHash = cached?.lastHash ?? '';
@@ -124,10 +127,9 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     .slice(0, -1)) {
     const index = entries.length;
     try {
-      const { entry, stamp } = parseLine(index, line, lastHash);
+      const entry = parseLine(index, line, lastHash);
       state = reduce(entry);
       entries.push(entry);
-      clockReadings.push({ atMs: entry.at, stamp });
     } catch (error) {
       const why = error instanceof DamagedLineError ? error.message : `contradicts the lines before it (${(error as Error).message})`;
       throw new JournalDamagedError(run, `line ${index + 1} ${why}`, state);
@@ -135,8 +137,8 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     lastHash = hashLine(line);
   }
   if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
-  lastRead = { run, text: text.slice(0, end), state, entries, clockReadings, lastHash };
-  return { state, entries, clockReadings, lastHash, tornBytes: text.length - end };
+  lastRead = { run, text: text.slice(0, end), state, entries, lastHash };
+  return { state, entries, lastHash, tornBytes: text.length - end };
 }
 
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
@@ -177,14 +179,14 @@ export async function readJournalText(store: StateStore, run: string): Promise<s
 
 class DamagedLineError extends Error {}
 
-function parseLine(index: number, line: string, before: string): { readonly entry: JournalEntry; readonly stamp: ClockStamp | undefined } {
+function parseLine(index: number, line: string, before: string): JournalEntry {
   let parsed: unknown;
   try {
     parsed = JSON.parse(line);
   } catch {
     throw new DamagedLineError('is not JSON');
   }
-  const entry = parsed as Partial<JournalEntry> & { before?: string; clock?: ClockStamp };
+  const entry = parsed as Partial<JournalEntry> & { before?: string };
   if (entry.v !== journalVersion)
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads version ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
@@ -192,14 +194,10 @@ function parseLine(index: number, line: string, before: string): { readonly entr
   if (entry.seq !== index || entry.before !== before)
     throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
-  return { entry: { v: journalVersion, seq: index, at: entry.at, event: entry.event }, stamp: entry.clock };
+  return { v: journalVersion, seq: index, at: entry.at, event: entry.event, ...omitUndefined({ clock: entry.clock }) };
 }
 
-function serializeEntry(
-  { v, seq, at, event }: JournalEntry,
-  clock: ClockStamp | undefined,
-  before: string,
-): { line: string; hash: string } {
+function serializeEntry({ v, seq, at, event, clock }: JournalEntry, before: string): { line: string; hash: string } {
   const line = JSON.stringify({ v, seq, at, before, event, clock });
   return { line: `${line}\n`, hash: hashLine(line) };
 }

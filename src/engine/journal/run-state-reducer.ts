@@ -13,6 +13,7 @@ import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temp
 import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
 import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, PlannedStepGroup, StepStateBase } from './run-state.ts';
 import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
+import { addClockReading } from '../../model/time/clock-changes.ts';
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
 
@@ -40,6 +41,7 @@ interface MutableCollections {
   readonly loanedAtMs: Record<string, number>;
   readonly returned: ReturnedGuest[];
   readonly guests: GuestMove[];
+  readonly droppedSteps: StepState[];
   readonly nodesDone: MachinePatchOutcome[];
 }
 
@@ -54,10 +56,13 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
     loanedAtMs: { ...before?.loanedAtMs },
     returned: [...(before?.returned ?? [])],
     guests: [...(before?.guests ?? [])],
+    droppedSteps: [...(before?.droppedSteps ?? [])],
     nodesDone: [...(before?.nodesDone ?? [])],
   };
   let state: (RunState & MutableCollections) | undefined = before && { ...before, ...collections };
-  return ({ event, at, seq }) => {
+  return ({ event, at, seq, clock }) => {
+    const earlierPeriods = state?.clockPeriods ?? [];
+    const clockPeriods = clock === undefined ? earlierPeriods : addClockReading(earlierPeriods, { atMs: at, stamp: clock });
     if (event.type === 'run.began') {
       if (state !== undefined) throw new Error(`journal entry ${seq}: duplicate run start event`);
       const { type, findings = [], ...began } = event;
@@ -67,6 +72,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         findings,
         beganAtMs: at,
         lastAtMs: at,
+        clockPeriods,
         phase: 'running',
         pauses: [],
         waves: [],
@@ -80,7 +86,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
       });
     }
     if (state === undefined) throw new Error(`journal entry ${seq}: an event is recorded before the start of the run`);
-    return (state = { ...state, lastAtMs: at, ...reduceEvent(state, event, at) });
+    return (state = { ...state, lastAtMs: at, clockPeriods, ...reduceEvent(state, event, at) });
   };
 }
 
@@ -113,7 +119,7 @@ function reduceEvent(
       const { type, ...wave } = event;
       const planned = wave.steps.map((step) => toWaitingStep(step, steps.get(step.id)));
       // Once undo steps are planned for a machine, its other unfinished steps are dropped.
-      const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(steps, wave.wave.slice('undo:'.length)) : [];
+      const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(state, wave.wave.slice('undo:'.length)) : [];
       for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
       for (const id of listReplacedStepIds(state, event)) steps.delete(id);
       for (const stepState of planned) steps.set(stepState.step.id, stepState);
@@ -181,7 +187,7 @@ function reduceEvent(
       // still shows that the daemons need a restart.
       const left = done.hasOutdatedCeph === true ? [...done.left, outdatedCephNote] : done.left;
       state.nodesDone.push({ ...done, left, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
-      removeUnfinishedSteps(steps, event.node);
+      removeUnfinishedSteps(state, event.node);
       return {};
     }
     case 'ceph.done': {
@@ -197,7 +203,7 @@ function reduceEvent(
         restartedCephDaemons: event.restarted,
         ...(event.left.length === 0 ? {} : { hasOutdatedCeph: true }),
       };
-      removeUnfinishedSteps(steps, event.node);
+      removeUnfinishedSteps(state, event.node);
       return {};
     }
     case 'warned': {
@@ -240,9 +246,10 @@ function listReplacedStepIds({ waves, steps }: RunState, planned: PlannedStepGro
 }
 
 /** Removes a machine's unfinished steps and returns them. */
-function removeUnfinishedSteps(steps: Map<StepId, StepState>, machine: string): readonly StepState[] {
+function removeUnfinishedSteps({ steps, droppedSteps }: MutableCollections, machine: string): readonly StepState[] {
   const unfinished = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
   for (const { step } of unfinished) steps.delete(step.id);
+  droppedSteps.push(...unfinished.filter(({ status }) => status === 'in-flight'));
   return unfinished;
 }
 

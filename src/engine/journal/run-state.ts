@@ -7,6 +7,7 @@ import type { HealthProblem } from '../../model/run/health.ts';
 import type { TemporaryGuestChange, TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
+import type { ClockPeriod } from '../../model/time/clock-changes.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
@@ -18,6 +19,8 @@ import type { HookExecution } from '../../model/run/hook.ts';
 export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'> {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
+  /** The clock readings of the journal, for reports. Entries of 0.4.0 and older have none. */
+  readonly clockPeriods: readonly ClockPeriod[];
   readonly phase: 'running' | 'paused' | 'finished' | 'abandoned';
   /** The most recent pause. It stays set after the run has resumed. */
   readonly paused?: RecordedPause;
@@ -40,6 +43,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
+  /** The steps that were running when their machine's turn was given up. They are no longer in `steps`. */
+  readonly droppedSteps: readonly StepState[];
   /** The hook commands that have started, oldest first. */
   readonly hooks: readonly HookExecution[];
   readonly nodesDone: readonly MachinePatchOutcome[];

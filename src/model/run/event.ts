@@ -12,6 +12,7 @@ import type { PauseCode, PauseReason } from './pause.ts';
 import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 import type { MachineCveResult } from '../cves/run-results.ts';
+import type { ClockStamp } from '../time/clock-changes.ts';
 import type { HookCall, HookCompletion } from './hook.ts';
 
 export type RunEvent =
@@ -295,6 +296,7 @@ export interface JournalEntry {
   readonly seq: number;
   readonly at: number;
   readonly event: RunEvent;
+  readonly clock?: ClockStamp;
 }
 
 // Journals written by 0.1.0 lack some event fields, so the functions below fall back to parsing the event's message text.

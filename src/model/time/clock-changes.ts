@@ -58,13 +58,17 @@ export function addClockReading(periods: readonly ClockPeriod[], { atMs, stamp }
 }
 
 export function buildTimeline(periods: readonly ClockPeriod[], now: ClockReading): Timeline {
-  const all = addClockReading(periods, now);
-  const clockChanges = all.flatMap((after, index): readonly ClockChange[] => {
-    const before = all[index - 1];
+  return buildRecordedTimeline(addClockReading(periods, now), now.atMs);
+}
+
+/** Builds the timeline as it was at the latest reading of `periods`, which showed the time `nowMs`. */
+export function buildRecordedTimeline(periods: readonly ClockPeriod[], nowMs: number): Timeline {
+  const clockChanges = periods.flatMap((after, index): readonly ClockChange[] => {
+    const before = periods[index - 1];
     return before === undefined ? [] : [{ ...measureJump(before, after), timesBeforeMs: before.timesMs, timesAfterMs: after.timesMs }];
   });
   const isUnchanged = clockChanges.every(({ jumpMs, isCertain }) => jumpMs === 0 && isCertain);
-  return { nowMs: now.atMs, clockChanges: isUnchanged ? [] : clockChanges };
+  return { nowMs, clockChanges: isUnchanged ? [] : clockChanges };
 }
 
 function measureJump(before: ClockPeriod, after: ClockPeriod): Pick<ClockChange, 'jumpMs' | 'isCertain'> {

@@ -3,30 +3,45 @@ import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { isMachineStep, buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { isAtOrAfter, measureAge, type Timeline } from '../../model/time/age.ts';
+import { buildRecordedTimeline } from '../../model/time/clock-changes.ts';
 
 interface GuestDowntime {
   readonly vmid: number;
   readonly title: string;
   /**
-   * The guest's downtime. It is an upper bound, because a container is down for only part of its migration. Restarts by the HA manager are
-   * not included.
+   * The guest's downtime. It is an upper bound: it lasts from the request that stopped the guest until proxroll saw it running again.
+   * Restarts by the HA manager are not included.
    */
   readonly ms: number;
 }
 
 type Span = readonly [fromMs: number, toMs: number];
 
+interface TimedRun extends RunState {
+  readonly timeline: Timeline;
+}
+
 /** Returns the guests that had any downtime, longest first. */
-export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[] {
+export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
+  const state: TimedRun = { ...run, timeline: buildRecordedTimeline(run.clockPeriods, run.lastAtMs) };
+  // Spans are added up on a scale that ends with the last journal entry and does not jump with the wall clock.
+  const toSteadyMs = (journalTimeMs: number): number => -measureAge(state.timeline, journalTimeMs).ms;
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
-  for (const { vmid, title, span } of [
+  for (const {
+    vmid,
+    title,
+    span: [fromMs, toMs],
+  } of [
     ...listRequestedOutages(state),
     ...listLateShutdownOutages(state),
     ...listNodeRebootOutages(state),
     ...listConsumerOutages(state),
     ...listRollbackOutages(state),
     ...listPatchRestartOutages(state),
+    ...listFailedRestartOutages(state),
   ]) {
+    const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs)];
     const known = guests.get(vmid);
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
     else known.spans.push(span);
@@ -43,21 +58,33 @@ const maxListedGuests = 3;
 /** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s, ct 120 (dns) for 9 s`. The list is empty if no guest was down. */
 export function formatGuestDowntimes(state: RunState): readonly string[] {
   const times = computeGuestDowntimes(state);
-  if (times.length === 0) return [];
-  const texts = times.map(({ title, ms }) => `${title} for ${formatDuration(ms)}`);
-  return [
-    `downtime: ${times.length > maxListedGuests ? `${pluralize(times.length, 'guest')}, the longest ${texts[0] ?? ''}` : texts.join(', ')}`,
+  const measured = times.map(({ title, ms }) => `${title} for ${formatDuration(ms)}`);
+  const restarted = listContainersRestartedByHa(state);
+  const subject = restarted.length > maxListedGuests ? pluralize(restarted.length, 'container') : restarted.join(' and ');
+  const texts = [
+    ...(times.length > maxListedGuests ? [`${pluralize(times.length, 'guest')}, the longest ${measured[0] ?? ''}`] : measured),
+    ...(restarted.length === 0 ? [] : [`${subject} while the HA manager restarted ${restarted.length === 1 ? 'it' : 'them'}`]),
   ];
+  return texts.length === 0 ? [] : [`downtime: ${texts.join(', ')}`];
+}
+
+/** Lists the titles of the containers that the HA manager moved. It stops and starts them for that, and proxroll does not see for how long. */
+function listContainersRestartedByHa({ steps }: RunState): readonly string[] {
+  const moved = [...steps.values()].flatMap((known) =>
+    known.status === 'done' ? (known.managed ?? []).filter(({ kind, on }) => kind === 'lxc' && on !== known.step.node) : [],
+  );
+  return [...new Set(moved.map(({ title }) => title))];
 }
 
 interface Outage {
   readonly vmid: number;
   readonly title: string;
+  /** Both times are exactly as the journal holds them. */
   readonly span: Span;
 }
 
 /** Lists the outages of guests that proxroll shut down or migrated with a restart. */
-function listRequestedOutages(state: RunState): readonly Outage[] {
+function listRequestedOutages(state: TimedRun): readonly Outage[] {
   return state.guests.flatMap(({ vmid, title, how, end, startedAtMs, endedAtMs = startedAtMs }): readonly Outage[] => {
     if (end !== 'arrived') return [];
     if (how === 'restart-migration') return [{ vmid, title, span: [startedAtMs, endedAtMs] }];
@@ -66,7 +93,7 @@ function listRequestedOutages(state: RunState): readonly Outage[] {
 }
 
 /** Lists the outages of guests that stopped after their shutdown had timed out. Nothing shows when, so they count from the request. */
-function listLateShutdownOutages(state: RunState): readonly Outage[] {
+function listLateShutdownOutages(state: TimedRun): readonly Outage[] {
   return state.guests.flatMap((move, index): readonly Outage[] => {
     const { vmid, title, from, mayStop, startedAtMs } = move;
     if (mayStop !== true) return [];
@@ -74,14 +101,16 @@ function listLateShutdownOutages(state: RunState): readonly Outage[] {
     const reboot = state.steps.get(buildNodeStepId(from, 'reboot'));
     const wentDown =
       following === undefined
-        ? reboot?.status === 'done' && reboot.endedAtMs > startedAtMs && state.returned.some(({ loan }) => loan.vmid === vmid)
+        ? reboot?.status === 'done' &&
+          isAtOrAfter(state.timeline, reboot.endedAtMs, startedAtMs) &&
+          state.returned.some(({ loan }) => loan.vmid === vmid)
         : following.how === 'start' || following.how === 'offline-migration';
     return wentDown ? [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, startedAtMs, state)] }] : [];
   });
 }
 
 /** Lists the outages of guests that were shut down because the machine that stores their disks was patched. */
-function listConsumerOutages(state: RunState): readonly Outage[] {
+function listConsumerOutages(state: TimedRun): readonly Outage[] {
   const stopped = new Set(listVmidsAwaitingStart([...state.loans, ...state.returned.map(({ loan }) => loan)]));
   return [...state.steps.values()].flatMap((known) => {
     const { step } = known;
@@ -93,7 +122,7 @@ function listConsumerOutages(state: RunState): readonly Outage[] {
 }
 
 /** Lists the outages of guests that were shut down for a rollback. */
-function listRollbackOutages(state: RunState): readonly Outage[] {
+function listRollbackOutages(state: TimedRun): readonly Outage[] {
   return [...state.steps.values()].flatMap((known): readonly Outage[] => {
     const { step } = known;
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'shut-down')
@@ -104,7 +133,7 @@ function listRollbackOutages(state: RunState): readonly Outage[] {
 }
 
 /** Lists the outages of guests that were left on their node during its reboot, as their policy allows, and were started again at boot. */
-function listNodeRebootOutages(state: RunState): readonly Outage[] {
+function listNodeRebootOutages(state: TimedRun): readonly Outage[] {
   const left = [...state.loans, ...state.returned.map(({ loan }) => loan)].filter((change) => change.kind === 'guest-left');
   return left.flatMap(({ vmid, title, home }) => {
     const reboot = state.steps.get(buildNodeStepId(home, 'reboot'));
@@ -123,13 +152,38 @@ function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
   });
 }
 
+/**
+ * Lists the outages of guests whose restart did not finish, and that then had to be started or rolled back. Without either, nothing shows
+ * that the guest went down.
+ */
+function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
+  return [...state.droppedSteps, ...state.steps.values()].flatMap((known): readonly Outage[] => {
+    const { step } = known;
+    if (
+      known.status !== 'in-flight' ||
+      !isMachineStep(step) ||
+      step.guest === undefined ||
+      getStepKindWithoutStage(step.kind) !== 'restart'
+    )
+      return [];
+    const { vmid } = step.guest;
+    const fromMs = known.firstAtMs ?? known.startedAtMs;
+    const following = state.guests.find((move) => move.vmid === vmid && isAtOrAfter(state.timeline, move.startedAtMs, fromMs));
+    const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
+    const toMs = rollback?.span[1] ?? (following?.how === 'start' ? findRecoveryTimeMs(vmid, following.startedAtMs, state) : undefined);
+    return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs] }];
+  });
+}
+
 /** Returns when the guest was next seen running, or the time of the last journal entry if it is still down. */
-function findRecoveryTimeMs(vmid: number, sinceMs: number, { guests, returned, lastAtMs }: RunState): number {
+function findRecoveryTimeMs(vmid: number, sinceMs: number, { guests, returned, lastAtMs, timeline }: TimedRun): number {
   const starts = guests.flatMap((move) =>
     move.vmid === vmid && move.how === 'start' && move.end === 'arrived' ? (move.endedAtMs ?? []) : [],
   );
   const reverts = returned.flatMap(({ loan, atMs }) => (loan.vmid === vmid ? atMs : []));
-  return Math.min(lastAtMs, ...[...starts, ...reverts].filter((atMs) => atMs >= sinceMs));
+  return [...starts, ...reverts]
+    .filter((atMs) => isAtOrAfter(timeline, atMs, sinceMs))
+    .reduce((firstMs, atMs) => (isAtOrAfter(timeline, atMs, firstMs) ? firstMs : atMs), lastAtMs);
 }
 
 /** Returns the total time that the spans cover, counting overlaps only once. */
