@@ -1,10 +1,12 @@
 /** Polls a step's probe, and reports a machine that stops answering meanwhile. */
 import { isMachineStep } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
+import { ShellError } from '../../ports/shell.ts';
 import { describeMiddleOfStep, waitWithinDeadline, type PendingStep, type StepExecution } from './step-execution.ts';
 import type { StepProbeResult } from './step-handler.ts';
 import { isTransientError } from './transient-errors.ts';
 import {
+  createStuckWarning,
   createUnresponsiveHostPause,
   createUnresponsiveHostWarning,
   hostReachableAgainMessage,
@@ -43,8 +45,9 @@ function pollProbe(
   let { untilMs } = execution;
   let answeredMs = silentSinceMs;
   let warning: WarningEvent | undefined;
+  let allClear = hostReachableAgainMessage;
   const onAnswer = async (answer: StepProbeResult): Promise<{ readonly value: StepProbeResult } | PendingStep> => {
-    warning = await retractRunWarning(warning, hostReachableAgainMessage, context);
+    warning = await retractRunWarning(warning, allClear, context);
     answeredMs = clock.elapsed();
     if (answer.yes || isFinal(answer)) return { value: answer };
     const { alsoMs = 0, isInterruptible } = answer as { readonly alsoMs?: number; readonly isInterruptible?: boolean };
@@ -56,6 +59,8 @@ function pollProbe(
     const silentMs = clock.elapsed() - answeredMs;
     if (silentMs >= silenceMs) throw createUnresponsiveHostPause(step.node, error, describeMiddleOfStep(step));
     const leftMs = Math.min(untilMs, answeredMs + silenceMs) - clock.elapsed();
+    if (warning === undefined)
+      allClear = error instanceof ShellError ? hostReachableAgainMessage : 'the problem has cleared, and the run continues';
     warning ??= await warnIfUnresponsive(execution, error, silentMs, leftMs);
     return { status: { seen: error.message }, error, untilMs };
   };
@@ -70,7 +75,7 @@ function pollProbe(
 }
 
 /**
- * Warns that the machine is unreachable, unless it is expected to be rebooting.
+ * Warns that the machine is unreachable or that a command keeps failing on a node, unless it is expected to be rebooting.
  *
  * @returns The warning, if one was recorded.
  */
@@ -83,7 +88,9 @@ async function warnIfUnresponsive(
   const mayBoot = isMachineStep(step) && step.guest !== undefined && silentMs < guestBootGraceMs;
   if (traits.silent === true || mayBoot) return undefined;
   const then = isMachineStep(step) ? 'goes on without it' : undefined;
-  const warning = createUnresponsiveHostWarning(error, silentMs, leftMs, describeMiddleOfStep(step), then);
+  const warning =
+    createUnresponsiveHostWarning(error, silentMs, leftMs, describeMiddleOfStep(step), then) ??
+    (isMachineStep(step) ? undefined : createStuckWarning(step.node, error.message, silentMs, leftMs));
   if (warning !== undefined) await context.record(warning);
   return warning;
 }

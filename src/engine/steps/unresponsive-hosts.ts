@@ -56,6 +56,22 @@ export function createUnresponsiveHostWarning(
   return { type: 'warned', subject: host, what: `${what}${suffix}`, next: `${next}; ${waits}` };
 }
 
+/**
+ * How long a transient error must persist before a warning is logged. The delay is longer than the one for an unreachable node, because
+ * transient errors often clear by themselves.
+ */
+const stuckWarningDelayMs = 5 * 60_000;
+
+/** Returns a warning about an error that persists, or `undefined` if it is too early to warn. */
+export function createStuckWarning(subject: string, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
+  if (stuckMs < stuckWarningDelayMs) return undefined;
+  const what = `no progress for ${formatDuration(stuckMs)}: ${seen}`;
+  const waits = Number.isFinite(leftMs)
+    ? `will pause if the error persists for another ${formatDuration(leftMs)}`
+    : 'will wait until the error clears';
+  return { type: 'warned', subject, what, next: `investigate the error; the run ${waits}` };
+}
+
 export const hostReachableAgainMessage = 'it answers again';
 
 /**

@@ -56,8 +56,8 @@ export interface WaitingOutcome {
   readonly result?: Extract<StepProbeResult, { yes: true }>;
   /** True if the guest has not gone down, so that it is no worse off if the step times out. */
   readonly isUndisturbed?: true;
-  /** True if the cluster lists the node that is being drained as offline. */
-  readonly isNodeOffline?: boolean;
+  /** True if the node that is being drained is listed as offline and was not asked, so that it may still be silent. */
+  readonly mayNodeBeSilent?: boolean;
 }
 
 interface GuestQueue {

@@ -151,7 +151,7 @@ function describeDrainWait(
   return {
     kind: 'waiting',
     waitingFor: reasons.filter((reason) => reason !== undefined).join('; '),
-    isNodeOffline: !getNodeOrThrow(cluster, node).online,
+    mayNodeBeSilent: !getNodeOrThrow(cluster, node).online && pendingMaintenance !== undefined,
     progress: [
       remaining.map((guest) => [guest.vmid, guest.lock, slow.includes(guest)]),
       autostart !== undefined,

@@ -86,6 +86,12 @@ export function assessEvacuation(step: DrainStep, situation: Situation): StepPro
 }
 
 export function formatRemainingGuests(node: string, remaining: readonly GuestFacts[]): string {
-  const titles = remaining.map((guest) => `${formatGuestTitle(guest)}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`);
-  return titles.length === 0 ? `waiting for the last guests to migrate off ${node}` : `still on ${node}: ${titles.join(', ')}`;
+  if (remaining.length === 0) return `waiting for the last guests to migrate off ${node}`;
+  const list = (label: string, guests: readonly GuestFacts[]): readonly string[] => {
+    const titles = guests.map((guest) => `${formatGuestTitle(guest)}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`);
+    return titles.length === 0 ? [] : [`${label} ${node}: ${titles.join(', ')}`];
+  };
+  const here = remaining.filter((guest) => guest.node === node);
+  const consumers = remaining.filter((guest) => guest.node !== node);
+  return [...list('still on', here), ...list('still using storage on', consumers)].join('; ');
 }

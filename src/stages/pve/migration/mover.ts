@@ -7,6 +7,7 @@ import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import {
+  createStuckWarning,
   createUnresponsiveHostPause,
   createUnresponsiveHostWarning,
   retractRunWarning,
@@ -14,9 +15,8 @@ import {
 } from '../../../engine/steps/unresponsive-hosts.ts';
 import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { formatStepTitle } from '../../../model/plan/step-descriptions.ts';
-import type { Step, StepId } from '../../../model/plan/step.ts';
+import type { StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { formatDuration } from '../../../model/text/format.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { getGuestPollWaitReason, recordGuestPoll } from '../discovery/polling.ts';
 import type { RoundOutcome, WaitingOutcome } from '../guest-decisions/actions.ts';
@@ -75,7 +75,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
     if (error === undefined) {
       lastResponseMs = now;
       // A round can succeed without asking a node that is still offline.
-      const isStillOffline = result.kind === 'waiting' && result.isNodeOffline === true && activeWarning?.subject === step.node;
+      const isStillOffline = result.kind === 'waiting' && result.mayNodeBeSilent === true && activeWarning?.subject === step.node;
       if (!isStillOffline)
         activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
@@ -87,7 +87,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
       const leftMs = Math.min(deadlineMs - now, error instanceof ShellError ? lastResponseMs + silenceMs - now : Number.POSITIVE_INFINITY);
       const warning =
         createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of the step "${formatStepTitle(step.id)}"`) ??
-        buildStuckWarning(step, result.waitingFor, now - lastResponseMs, leftMs);
+        createStuckWarning(step.node, result.waitingFor, now - lastResponseMs, leftMs);
       if (warning !== undefined) await context.record(warning);
       activeWarning = warning;
       // Progress is detected by changes to the journal, so the entry for the warning that was just logged must be excluded.
@@ -122,21 +122,6 @@ async function catchTransientError(runOnce: () => Promise<MoveResult>): Promise<
     const progress = error instanceof ShellError ? [error.kind, error.host] : [error.name];
     return { result: { kind: 'waiting', waitingFor: error.message, progress }, error };
   }
-}
-
-/**
- * How long a transient error must persist before a warning is logged. The delay is longer than the one for an unreachable node, because
- * transient errors often clear by themselves.
- */
-const stuckWarningDelayMs = 5 * 60_000;
-
-function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
-  if (stuckMs < stuckWarningDelayMs) return undefined;
-  const what = `no progress for ${formatDuration(stuckMs)}: ${seen}`;
-  const waits = Number.isFinite(leftMs)
-    ? `will pause if the error persists for another ${formatDuration(leftMs)}`
-    : 'will wait until the error clears';
-  return { type: 'warned', subject: node, what, next: `investigate the error; the run ${waits}` };
 }
 
 async function runMoveRound(goal: MoveGoal, round: Round): Promise<MoveResult> {

@@ -31,6 +31,7 @@ const migrating101 = operation('live-migration 101 pve1 pve2');
 const halted101 = [change('guest-stopped', 101, 'pve1'), operation('halt 101 pve1', 'arrived')];
 const starting = { autostart: () => 'pve1 is starting its guests' };
 const offline = [node('pve1', { online: false })];
+const bootState = (startsGuests: boolean) => () => ({ uptimeS: 3, isRecent: true, startsGuests, pveGuestsState: 'inactive' });
 const silent = (): never => {
   throw new Error('pve1 does not answer');
 };
@@ -45,16 +46,19 @@ test('asks a node that is listed as offline, so that its silence is reported', (
   assert.throws(() => decideGuestActions({ goal: 'off-node', step: drainStep }, situation), /pve1 does not answer/);
 });
 
-test('says whether the node that it waits for is offline', () => {
-  const outcomes = [{ nodes: offline }, {}].map((given) => {
-    const situation = buildDrainSituation({ ...given, journal: [maintenanceOf('pve1')], cluster: { ha: unknownValue('no answer') } });
+test('says whether it waits for an offline node that it has not asked', () => {
+  const outcomes = [
+    { nodes: offline },
+    {},
+    { nodes: offline, journal: [], guests: [on('pve1', 101, { lock: 'backup' })], facts: { boot: bootState(false) } },
+  ].map((given) => {
+    const situation = buildDrainSituation({ journal: [maintenanceOf('pve1')], cluster: { ha: unknownValue('no answer') }, ...given });
     const { outcome } = decideGuestActions({ goal: 'off-node', step: drainStep }, situation);
-    return outcome?.kind === 'waiting' && outcome.isNodeOffline;
+    return outcome?.kind === 'waiting' && outcome.mayNodeBeSilent;
   });
-  assert.deepEqual(outcomes, [true, false]);
+  assert.deepEqual(outcomes, [true, false, false]);
 });
 
-const bootState = (startsGuests: boolean) => () => ({ uptimeS: 3, isRecent: true, startsGuests, pveGuestsState: 'inactive' });
 const justBooted = () => ({ snapshot: clusterState({ guests: [] }), guests: [], booted: new Set(['pve1']) });
 
 testDecisions([
@@ -225,7 +229,7 @@ testDecisions([
       guests: [on('pve1', 100, nas), on('pve2', 103, onNas)],
       ...polled(103),
     },
-    'wait: still on pve1: vm 100 (nas), vm 103',
+    'wait: still on pve1: vm 100 (nas); still using storage on pve1: vm 103',
   ],
 
   [
