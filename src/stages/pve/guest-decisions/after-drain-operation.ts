@@ -166,7 +166,10 @@ function createRefusal(move: GuestMove, failures: readonly FailedAttempt[], situ
     [...new Set(failures.flatMap(({ to, why }) => (why === reason ? [to] : [])))].join(' and ');
   return new PauseError('drain.refused', {
     what: `${title} is still on ${from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
-    seen: reasons.map((reason) => (isShutdown ? reason : `to ${listTargets(reason)}: ${reason}`)).join('; '),
+    seen: [
+      ...reasons.map((reason) => (isShutdown ? reason : `to ${listTargets(reason)}: ${reason}`)),
+      ...(move.mayStop === true ? ['it may still shut down'] : []),
+    ].join('; '),
     next: (retry) => `${advice}; then: ${retry}`,
     remedy: advice,
   });

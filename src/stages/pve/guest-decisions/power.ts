@@ -161,7 +161,7 @@ function verifyRestarted(guest: NamedGuest, sinceMs: number, situation: Situatio
     return end({ kind: job.kind === 'absent' ? 'request-again' : 'waiting', waitingFor, isUndisturbed: true }, ...late);
   }
   const isRecorded = findGuestChange(situation.run, guest.vmid) !== undefined;
-  const result = { yes: true, detail: isRecorded ? `by ${guest.node}` : 'already restarted with its node' } as const;
+  const result = { yes: true, detail: isRecorded ? `by ${guest.node}` : 'already restarted' } as const;
   return end(
     { kind: 'reached', result },
     ...late,

@@ -187,7 +187,7 @@ testResults([
     { ...shutdown('timed-out', 10), ...again },
     stayed(),
     second,
-    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom | shut vm 101 down from inside the guest, or force it off with "qm stop 101" on pve1 (the run starts it again later); then: proxroll resume',
+    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom; it may still shut down | shut vm 101 down from inside the guest, or force it off with "qm stop 101" on pve1 (the run starts it again later); then: proxroll resume',
   ],
   [
     'counted from the last request, even if only an earlier one arrived',

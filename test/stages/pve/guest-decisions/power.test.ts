@@ -193,7 +193,7 @@ testGoal({ goal: 'restarted', guest: vm, sinceMs: minutesAgo(5) }, [
     'close 101',
     'reached: by pve1',
   ],
-  ['does not restart a guest that its node has restarted', { guests: up, hasNewBootId: true }, 'reached: already restarted with its node'],
+  ['does not restart a guest that its node has restarted', { guests: up, hasNewBootId: true }, 'reached: already restarted'],
   ['waits for a guest that is slow to shut down', { journal, guests: up, jobs: { [vmUnit]: timeout } }, stillRunning],
   [
     'does not mistake a live migration for the restart',
