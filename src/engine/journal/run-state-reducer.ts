@@ -210,7 +210,10 @@ function reduceEvent(
       const { type, takesBack, ...warning } = event;
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
-      return { warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }] };
+      return {
+        warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
+        ...(event.stays === undefined ? {} : { loans: state.loans.map((change) => withPrecondition(change, event)) }),
+      };
     }
     case 'run.paused': {
       const { type, ...reason } = event;
@@ -319,6 +322,12 @@ function withHookOutcome(change: TemporaryChange, call: HookCall): TemporaryChan
   return getTemporaryChangeId({ ...change, call }) === getTemporaryChangeId(change)
     ? { ...change, call: { ...change.call, outcome } }
     : change;
+}
+
+function withPrecondition(change: TemporaryChange, { subject, precondition }: Extract<RunEvent, { type: 'warned' }>): TemporaryChange {
+  if (!('vmid' in change) || change.title !== subject) return change;
+  const { precondition: _outdated, ...rest } = change;
+  return { ...rest, ...omitUndefined({ precondition }) };
 }
 
 function withoutChange(changes: readonly TemporaryChange[], change: TemporaryChange): readonly TemporaryChange[] {

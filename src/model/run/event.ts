@@ -183,6 +183,8 @@ export type RunEvent =
       readonly next: string;
       /** The reason why a guest stays on its current node. */
       readonly stays?: string;
+      /** What the administrator must do before starting that guest. It becomes part of the guest's temporary change. */
+      readonly precondition?: string;
       /** The text of an earlier warning that no longer applies. */
       readonly takesBack?: string;
       /** True if the warning describes work that was left undone on the machine, so that the machine's result lists it too. */

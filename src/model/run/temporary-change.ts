@@ -20,6 +20,8 @@ interface GuestChangeBase<K extends string> {
   readonly guest: GuestKind;
   readonly title: string;
   readonly home: string;
+  /** What the administrator must do before starting the guest, according to the last warning that it stays stopped. */
+  readonly precondition?: string;
 }
 
 /**
@@ -178,8 +180,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-maintenance': {
     name: ({ node }) => `${node} maintenance`,
     text: ({ node }) => `${node} is in HA maintenance`,
-    byHand: ({ node, precondition }) =>
-      `${precondition === undefined ? '' : `first ${precondition}; only then: `}ha-manager crm-command node-maintenance disable ${node}`,
+    byHand: ({ node }) => `ha-manager crm-command node-maintenance disable ${node}`,
   },
   'lrm-blocked': {
     name: ({ node }) => `${lrmUnit} blocked on ${node}`,
@@ -296,7 +297,8 @@ export function describeTemporaryChange(change: TemporaryChange): string {
 }
 
 export function formatRevertCommand(change: TemporaryChange): string {
-  return getFormatters(change).byHand(change);
+  const precondition = 'precondition' in change ? change.precondition : undefined;
+  return `${precondition === undefined ? '' : `first ${precondition}; only then: `}${getFormatters(change).byHand(change)}`;
 }
 
 /** Describes the change together with the command that reverts it manually. */

@@ -2,6 +2,7 @@
 import { listActiveGuestMoves, listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand, isReportedAsStopping, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
@@ -26,7 +27,8 @@ export function reportStrandedGuests(
     const stays = lock === undefined ? why : `it is locked (${lock}), and the lock was not released in time`;
     const next = (outcome?.kind === 'skipped' ? outcome.advice : undefined) ?? formatAdvice(change, lock, situation);
     const what = `${describePlace(change)}: ${stays}`;
-    return { kind: 'journal', event: { type: 'warned', subject: change.title, what, stays, next } };
+    const precondition = outcome?.kind === 'skipped' ? outcome.precondition : undefined;
+    return { kind: 'journal', event: { type: 'warned', subject: change.title, what, stays, next, ...omitUndefined({ precondition }) } };
   });
 }
 

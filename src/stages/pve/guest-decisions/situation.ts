@@ -104,7 +104,9 @@ export interface GuestAttempts {
   /** Set while the guest has no valid target or is waiting for its storage. */
   readonly blockedSinceMs?: number | undefined;
   /** Set once the step no longer works on the guest. A lost guest is down and pauses the run; a skipped one stays as it is. */
-  readonly outcome?: { readonly kind: 'lost' } | { readonly kind: 'skipped'; readonly why: string; readonly advice?: string };
+  readonly outcome?:
+    | { readonly kind: 'lost' }
+    | { readonly kind: 'skipped'; readonly why: string; readonly advice?: string; readonly precondition?: string };
   /** Why the guest is being started on another node than its own. */
   readonly fallbackReason?: string;
   /** The running work that the guest is waiting for, because stopping the guest would interrupt it. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { formatRevertCommand } from '../../../../src/model/run/temporary-change.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import type { WaitingOutcome } from '../../../../src/stages/pve/guest-decisions/actions.ts';
 import {
@@ -219,4 +220,19 @@ test("reuses the result of this process's return, and builds it otherwise", () =
     yes: true,
     managed: [{ vmid: 101, kind: 'qemu', title: 'vm 101', on: 'pve1' }],
   });
+});
+
+test("gives the start command for a consumer only together with its server's precondition, until a later warning replaces it", () => {
+  const listCommands = (...outcomes: readonly { readonly precondition?: string }[]): readonly string[] => {
+    const warnings = outcomes.flatMap((outcome) => {
+      const world: World = { journal: shutDown(), attempts: { 101: { outcome: { kind: 'skipped', why: 'no way', ...outcome } } } };
+      return reportStrandedGuests(returnStep, undefined, situate(world)).flatMap((action): readonly PastEvent[] =>
+        action.kind === 'journal' ? [[1, action.event]] : [],
+      );
+    });
+    return situate({ journal: [...shutDown(), ...shutDown(102), ...warnings] }).run.loans.map(formatRevertCommand);
+  };
+  const held = { precondition: 'restart vm 100' };
+  assert.deepEqual(listCommands(held), ['first restart vm 100; only then: on pve1: qm start 101', 'on pve1: qm start 102']);
+  assert.deepEqual(listCommands(held, {}), ['on pve1: qm start 101', 'on pve1: qm start 102']);
 });
