@@ -166,22 +166,29 @@ function listStartingGuests(step: MoveGuestsBackStep, ready: readonly AwayGuest[
  * @returns `undefined` if the guest does not have to wait.
  */
 function waitForStorage(
-  { guest, need }: AwayGuest,
+  { guest, change, need }: AwayGuest,
   { cluster, away }: ReturnProgress,
   situation: Situation,
 ): readonly GuestAction[] | undefined {
   if (need !== 'start' && need !== 'ha-state') return undefined;
   const server = findStoppingServer(guest, situation);
   if (server !== undefined) {
-    if ([...away.map(({ change }) => change), ...listAwaitedOperations(situation)].some(({ vmid }) => vmid === server.vmid)) return [];
+    if ([...away.map((one) => one.change), ...listAwaitedOperations(situation)].some(({ vmid }) => vmid === server.vmid)) return [];
     const title = formatGuestTitle(server);
     const advice = `shut ${title} down or restart it; then resume the run if it is paused, or start this guest on ${guest.node} once ${title} is running; start it sooner only if you know that ${title} has ignored the request`;
     const why = `its disks are on ${title}, which may still shut down`;
     const precondition = `make sure that ${title}, which has its disks and was asked to shut down, has stopped and is running again`;
     return [rememberGuest(guest.vmid, { outcome: { kind: 'skipped', why, advice, precondition } })];
   }
-  if (!needsUnavailableSharedStorage(guest, cluster) || isBlockedFor(situation, guest.vmid, storageTimeoutMs)) return undefined;
-  return markBlocked(situation, guest.vmid);
+  if (!needsUnavailableSharedStorage(guest, cluster)) return undefined;
+  if (!isBlockedFor(situation, guest.vmid, storageTimeoutMs)) return markBlocked(situation, guest.vmid);
+  // A start cannot succeed while the node that serves the storage is offline, and its error would not name that node.
+  const host = cluster.nodes.find(({ name, online }) => 'sake' in change && name === change.sake && !online);
+  if (host === undefined) return undefined;
+  const why = `its disks are served from ${host.name}, which is offline`;
+  const precondition = `bring ${host.name} and the storage that it serves back online`;
+  const advice = `${precondition}, and then start this guest on ${guest.node}`;
+  return [rememberGuest(guest.vmid, { outcome: { kind: 'skipped', why, advice, precondition } })];
 }
 
 function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFreeSlot: boolean, situation: Situation): GuestDecision {

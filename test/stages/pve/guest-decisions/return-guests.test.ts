@@ -438,6 +438,28 @@ testReturns([
   ['waits five minutes for shared storage', { ...noStorage, attempts: blockedFor(justUnder(5)) }, notBack(101)],
   ['starts a guest without its storage after five minutes', { ...noStorage, attempts: blockedFor(5) }, 'start 101 pve1', notBack(101)],
   [
+    'does not start it while the node that serves its storage is offline',
+    {
+      ...noStorage,
+      journal: shutDown(101, { sake: 'pve2' }),
+      attempts: blockedFor(5),
+      cluster: { ...unavailable, nodes: offline('pve2') },
+    },
+    'skip 101: its disks are served from pve2, which is offline | bring pve2 and the storage that it serves back online, and then start this guest on pve1',
+    'reached',
+  ],
+  [
+    'starts it while another node is offline',
+    {
+      ...noStorage,
+      journal: shutDown(101, { sake: 'pve2' }),
+      attempts: blockedFor(5),
+      cluster: { ...unavailable, nodes: offline('pve3') },
+    },
+    'start 101 pve1',
+    notBack(101),
+  ],
+  [
     'starts a guest on local storage meanwhile',
     {
       ...noStorage,
