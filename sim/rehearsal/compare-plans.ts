@@ -19,7 +19,7 @@ import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 
 export interface DiscoveryWithPlan {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
 }
@@ -40,15 +40,15 @@ export async function planSimulatedCluster(
     random,
     store: createSimStateFolder(world, clock).open(),
   };
-  const snapshot = await clock.drive(discoverCluster({ ports, config }));
+  const cluster = await clock.drive(discoverCluster({ ports, config }));
   const plan = await clock.drive(
     buildFullPlan(
       { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages: patchRunStages },
-      snapshot,
+      cluster,
       [],
     ),
   );
-  return { snapshot, findings: runPreflightChecks(snapshot, config, { when: 'start' }), plan };
+  return { cluster, findings: runPreflightChecks(cluster, config, { when: 'start' }), plan };
 }
 
 /** Returns one sentence for each finding or planned step in which the copy differs from the real cluster. */

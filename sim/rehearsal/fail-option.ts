@@ -20,7 +20,7 @@ export interface FaultTargets {
   readonly world: WorldSpec;
   readonly ownNode: string;
   readonly config: Config;
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly plan: Plan;
 }
 
@@ -105,9 +105,9 @@ function createNodeFaultParser(action: (node: string) => object): FaultParser {
 }
 
 /** A guest fault applies from the start, so the plan must show that the guest will really be migrated or shut down. */
-function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', does = '']: readonly string[]): ReturnType<FaultParser> {
+function parseGuestFault({ cluster, config, plan }: FaultTargets, [id = '', does = '']: readonly string[]): ReturnType<FaultParser> {
   const vmid = Number(id);
-  const guest = valueOrDefault(snapshot.guests, []).find((item) => item.vmid === vmid);
+  const guest = valueOrDefault(cluster.guests, []).find((item) => item.vmid === vmid);
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
   if (!mayGuestBeRunning(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
@@ -115,7 +115,7 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
   const movesToFreeCapacity = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
   if (!emptied && !movesToFreeCapacity)
     throw new InvalidFaultError(`${title} is not moved, because this plan does not evacuate its node ${guest.node}`);
-  const method = chooseEvacuationMethod(guest, snapshot, config);
+  const method = chooseEvacuationMethod(guest, cluster, config);
   const [isAsked, what] =
     does === 'refuses-migration'
       ? [evacuationNeedsTargetNode(method), 'move']

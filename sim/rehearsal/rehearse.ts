@@ -28,7 +28,7 @@ export interface RehearsalSetup {
   readonly scenario: Scenario;
   readonly config: Config;
   /** The discovered state of the simulated cluster. The plan is also made for that cluster. */
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly plan: Plan;
   /** The ways in which the copy differs from the real cluster. The list is empty for a scenario. */
   readonly missing: readonly string[];
@@ -51,7 +51,7 @@ export interface RehearsalRequest {
 export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
   const omitters = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
   const config = omitters.reduce<Config>((rest, without) => without(rest, real.plan), { ...originalConfig, alertmanager: 'none' });
-  const copied = buildClusterCopy(real.snapshot);
+  const copied = buildClusterCopy(real.cluster);
   const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
   const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
   const simulated = await planSimulatedCluster(copy, config);
@@ -69,7 +69,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
   return {
     scenario,
     config,
-    snapshot: simulated.snapshot,
+    cluster: simulated.cluster,
     plan: simulated.plan,
     missing: [
       ...copy.missing,
@@ -89,8 +89,8 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
 export async function prepareScenarioRehearsal(text: string, file: string, seed: number | undefined): Promise<RehearsalSetup> {
   const scenario = parseScenario(text, file);
   const config = configSchema.parse(scenario.config);
-  const { snapshot, plan } = await planSimulatedCluster(scenario, config);
-  return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, snapshot, plan, missing: [] };
+  const { cluster, plan } = await planSimulatedCluster(scenario, config);
+  return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, cluster, plan, missing: [] };
 }
 
 /**
@@ -99,9 +99,9 @@ export async function prepareScenarioRehearsal(text: string, file: string, seed:
  * @throws InvalidFaultError if an entry of `fail` is invalid or does not apply to this plan.
  */
 export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequest): Promise<RehearsalReport> {
-  const { scenario, config, snapshot, plan, missing, real } = setup;
+  const { scenario, config, cluster, plan, missing, real } = setup;
   const { version, fail, everySingleFault: every, onPart = () => undefined } = request;
-  const targets = { world: scenario.world, ownNode: scenario.ownNode, config, snapshot, plan };
+  const targets = { world: scenario.world, ownNode: scenario.ownNode, config, cluster, plan };
   const requestedFaults = fail.map((words) => parseFailOption(words, targets));
   const scenarioWithFaults: Scenario = { ...scenario, do: [...scenario.do, ...requestedFaults.map((requested) => requested.action)] };
   const startMs = real === undefined ? undefined : findEarliestStartMs(real, config);
@@ -137,7 +137,7 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
             config,
             requestedFaults,
             end: await getReplayedEnd(rehearsed.end, scenarioWithFaults, version),
-            takenAtMs: real.snapshot.takenAtMs,
+            takenAtMs: real.cluster.takenAtMs,
             missing,
           }),
         }),
@@ -173,14 +173,14 @@ function createProgressTracker({ tracks }: Plan): (event: RunEvent) => Rehearsal
  * Returns the earliest time at which a run could start, waiting for the maintenance window if necessary. Returns `undefined` if
  * anything else blocks it.
  */
-function findEarliestStartMs({ snapshot, findings }: DiscoveryWithPlan, config: Config): number | undefined {
+function findEarliestStartMs({ cluster, findings }: DiscoveryWithPlan, config: Config): number | undefined {
   const blocking = findings.filter(isBlockingFinding);
   if (blocking.some(({ check }) => check !== 'window')) return undefined;
-  return blocking.length === 0 ? snapshot.takenAtMs : getNextWindowOpeningMs(config, snapshot.takenAtMs);
+  return blocking.length === 0 ? cluster.takenAtMs : getNextWindowOpeningMs(config, cluster.takenAtMs);
 }
 
 function getReportTimes(
-  { snapshot: { takenAtMs } }: DiscoveryWithPlan,
+  { cluster: { takenAtMs } }: DiscoveryWithPlan,
   startMs: number | undefined,
 ): Pick<RehearsalReport, 'takenAtMs' | 'beginsAtMs'> {
   return { takenAtMs, ...(startMs === undefined || startMs === takenAtMs ? {} : { beginsAtMs: startMs }) };

@@ -137,11 +137,11 @@ async function rehearseTurn(
   const reduced: Scenario = { ...scenario, world: sample.world, only: [track.node], do: [] };
   const runOptions: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { nextNode: next }) };
   const config = await shortenTimeouts(reduced, sample.config, runOptions);
-  const { snapshot, plan } = await planSimulatedCluster(
+  const { cluster, plan } = await planSimulatedCluster(
     { ...reduced, ...(options.startMs === undefined ? {} : { startMs: options.startMs }) },
     config,
   );
-  const targets: FaultTargets = { world: reduced.world, ownNode: reduced.ownNode, config, snapshot, plan };
+  const targets: FaultTargets = { world: reduced.world, ownNode: reduced.ownNode, config, cluster, plan };
   const outcomes: InjectedFaultOutcome[] = [];
   const replayCache = new CallReplayCache();
   for (const fault of faults) {

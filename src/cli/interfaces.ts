@@ -155,7 +155,7 @@ export interface CliActions {
    * Sends a notification with the plan of the upcoming run, if `upcoming` is given. Also records that the run scheduled for `startsMs` has
    * been announced.
    */
-  announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly snapshot: ClusterState }): Promise<void>;
+  announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly cluster: ClusterState }): Promise<void>;
   /** Discovers the cluster and builds a plan like the `plan` method, but through a read-only shell. */
   observe(): Promise<PlanResult>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
@@ -315,7 +315,7 @@ export interface WebUiStatus {
 }
 
 export interface PlanResult {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
 }

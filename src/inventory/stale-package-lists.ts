@@ -11,7 +11,7 @@ import type { Finding } from '../model/run/finding.ts';
 import { listInventoryTargets } from './targets.ts';
 
 interface PlanWithFindings {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly plan: Plan;
   readonly findings: readonly Finding[];
 }
@@ -21,7 +21,7 @@ interface PlanWithFindings {
  * that as the reason for skipping a machine. The plan's digest does not change, because it does not cover the reasons.
  */
 export async function flagStalePackageLists({ ports, config }: Runtime, planned: PlanWithFindings): Promise<PlanWithFindings> {
-  const { snapshot, plan, findings } = planned;
+  const { cluster, plan, findings } = planned;
   const withoutUpdates = new Set([
     ...plan.left.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
     ...(plan.machines ?? []).filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine)).map(({ node }) => node),
@@ -31,7 +31,7 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
   const inventory = await readInventory(ports.store);
   const lastRefreshes = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row.lastListRefresh]) : []);
   const checked = await Promise.all(
-    listInventoryTargets(snapshot, config).map(async (target) => {
+    listInventoryTargets(cluster, config).map(async (target) => {
       if (target.kind === 'listed-only' || !withoutUpdates.has(target.row.title)) return [];
       const fetchedAtMs = await readPackageListsFetchedAtMs({ shell: ports.shell, host: target.host });
       const why = explainStalePackageLists(resolvePackageListTime(fetchedAtMs, lastRefreshes.get(target.row.title)), ports.clock.now());
@@ -52,5 +52,5 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     seen,
     next,
   }));
-  return { snapshot, plan: { ...plan, left }, findings: [...findings, ...warnings] };
+  return { cluster, plan: { ...plan, left }, findings: [...findings, ...warnings] };
 }

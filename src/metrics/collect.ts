@@ -79,7 +79,7 @@ export function buildMetrics(
   {
     version,
     web = 'auto',
-    snapshot,
+    cluster,
     machines = [],
     lastRun,
     isExecuting: isRunActive,
@@ -88,7 +88,7 @@ export function buildMetrics(
     readonly version: string;
     /** The `web_address` setting of the configuration. */
     readonly web?: string;
-    readonly snapshot?: ClusterState;
+    readonly cluster?: ClusterState;
     readonly machines?: readonly MachinePatchStatus[];
     readonly lastRun?: RunState;
     /** True if the most recent run is currently being executed by a proxroll process. */
@@ -102,16 +102,16 @@ export function buildMetrics(
       ? item
       : { ...item, restartLeft: item.restartDue && (item.restartLeft === true || forecast?.isScheduled === false) },
   );
-  const names = snapshot === undefined ? Object.keys(history.nodes) : snapshot.nodes.map(({ name }) => name);
+  const names = cluster === undefined ? Object.keys(history.nodes) : cluster.nodes.map(({ name }) => name);
   return {
     version,
-    cluster: getClusterLabel(snapshot, lastRun),
-    ...(snapshot === undefined ? {} : { web: resolveProxmoxWebUrl(web, snapshot) }),
+    cluster: getClusterLabel(cluster, lastRun),
+    ...(cluster === undefined ? {} : { web: resolveProxmoxWebUrl(web, cluster) }),
     ...omitUndefined({
-      lookedAtMs: snapshot?.takenAtMs,
+      lookedAtMs: cluster?.takenAtMs,
       lastSuccessMs,
       refusedAtMs,
-      lostDrain: snapshot && findLostDrain(snapshot, lastRun),
+      lostDrain: cluster && findLostDrain(cluster, lastRun),
     }),
     ...(lastRun === undefined ? {} : { lastRun: buildRunMetrics(lastRun, isRunActive && history.failedRun !== lastRun.run) }),
     machines: [
@@ -127,7 +127,7 @@ export function buildMetrics(
       ...conditions.filter(({ machine }) => history.machines?.[machine] === undefined),
     ],
     nodes: names.map((name) => {
-      const node = snapshot?.nodes.find((candidate) => candidate.name === name);
+      const node = cluster?.nodes.find((candidate) => candidate.name === name);
       const { publishedAtMs, ...stored } = history.nodes[name] ?? {};
       const metrics = node === undefined ? { node: name } : buildNodeMetrics(node);
       const rebootLeft = forecast && metrics.rebootDue && isRebootPending(metrics) && !forecast.reboots.includes(name);

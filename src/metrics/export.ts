@@ -90,7 +90,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
         const common = { version: runtime.version, web: runtime.config.web_address, machines, isExecuting: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
-        const metrics = buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, nextRun: forecast }), ...run });
+        const metrics = buildMetrics(after, { ...common, ...omitUndefined({ cluster: clusterState, nextRun: forecast }), ...run });
         inventory ??= await readInventory(store);
         await write(
           await formatPrometheusMetrics(
@@ -182,7 +182,7 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   const { inventory, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
   if (!isRunActive) await writeInventory(store, inventory);
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
-  const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, isExecuting: isRunActive };
+  const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
   const metrics = buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
   return addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs);
 }

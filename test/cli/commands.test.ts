@@ -28,11 +28,11 @@ const finished = toRunState(untilFinished);
 const running = toRunState(untilReboot);
 
 function checking(...findings: readonly Finding[]): Partial<CliActions> {
-  return { ...stored(undefined), check: () => Promise.resolve({ snapshot: clusterState(), findings, plan }) };
+  return { ...stored(undefined), check: () => Promise.resolve({ cluster: clusterState(), findings, plan }) };
 }
 
 function planning(...findings: readonly Finding[]): Partial<CliActions> {
-  return { readRuns: () => Promise.resolve([]), plan: () => Promise.resolve({ snapshot: clusterState(), findings, plan }) };
+  return { readRuns: () => Promise.resolve([]), plan: () => Promise.resolve({ cluster: clusterState(), findings, plan }) };
 }
 
 function stored(state: RunState | undefined, carried = false): Partial<CliActions> {
@@ -176,7 +176,7 @@ test('plan diff lists the differences per node between stored, file and fresh pl
   const { exit, out } = await runFakeCli(['plan', 'diff', digest, 'now'], {
     actions: {
       readSavedPlan: () => Promise.resolve(plan),
-      plan: () => Promise.resolve({ snapshot: clusterState(), findings: [], plan: otherPlan }),
+      plan: () => Promise.resolve({ cluster: clusterState(), findings: [], plan: otherPlan }),
     },
   });
   assert.equal(exit, 0);
@@ -357,7 +357,7 @@ for (const answer of ['', 'n', 'yeah', undefined])
 
 test('run does not prompt when there is nothing to do', async () => {
   const idle = { ...plan, tracks: [] };
-  const actions = { ...planning(), plan: () => Promise.resolve({ snapshot: clusterState(), findings: [], plan: idle }) };
+  const actions = { ...planning(), plan: () => Promise.resolve({ cluster: clusterState(), findings: [], plan: idle }) };
   const { exit, err, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions });
   assert.deepEqual({ exit, err, asked }, { exit: 0, err: 'Nothing was started.\n', asked: ['readRuns', 'plan {"nodes":[]}'] });
 });

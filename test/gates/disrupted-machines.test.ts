@@ -30,7 +30,7 @@ expect: { run: finished }`,
   'scenario.yaml',
 );
 const config = configSchema.parse(scenario.config);
-const { snapshot, plan } = await planSimulatedCluster(scenario, config);
+const { cluster: clusterState, plan } = await planSimulatedCluster(scenario, config);
 
 const nodeStep = (kind: string, more: object = {}) => ({ id: kind, kind, node: 'pve1', why: '', ...more }) as Step;
 const machineStep = (kind: MachineStep['kind'], more: Partial<MachineStep> = {}): Step => ({
@@ -41,7 +41,7 @@ const machineStep = (kind: MachineStep['kind'], more: Partial<MachineStep> = {})
   awaited: '',
   ...more,
 });
-const listNames = (step: Step, cluster: ClusterState = snapshot, used: Plan = plan) =>
+const listNames = (step: Step, cluster: ClusterState = clusterState, used: Plan = plan) =>
   listMachinesDisruptedByStep(step, cluster, used, config).map(({ name }) => name);
 
 const everyone = ['pve1', 'moves', 'stops', 'stays', 'managed'];
@@ -63,14 +63,14 @@ for (const [step, names, mayInterruptGuests] of nodeSteps)
   });
 
 test('the end of maintenance disrupts only the HA containers that have left the node', () => {
-  const guests = mapQueryResult(snapshot.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
-  assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...snapshot, guests }), ['managed']);
+  const guests = mapQueryResult(clusterState.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
+  assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...clusterState, guests }), ['managed']);
 });
 
 test('the end of maintenance also disrupts a container that only the HA manager knows to have left', () => {
   const withMaintenanceNode = (sid: string, maintenanceNode: string): ClusterState => ({
-    ...snapshot,
-    ha: mapQueryResult(snapshot.ha, (ha) =>
+    ...clusterState,
+    ha: mapQueryResult(clusterState.ha, (ha) =>
       ha.kind === 'used' ? { ...ha, services: ha.services.map((one) => (one.sid === sid ? { ...one, maintenanceNode } : one)) } : ha,
     ),
   });
@@ -82,13 +82,13 @@ test('the end of maintenance also disrupts a container that only the HA manager 
 });
 
 test("the end of maintenance does not disrupt the containers of another node's plan", () => {
-  const guests = mapQueryResult(snapshot.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
-  assert.deepEqual(listNames(nodeStep('maintenance-off', { node: 'pve3' }), { ...snapshot, guests }), []);
+  const guests = mapQueryResult(clusterState.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
+  assert.deepEqual(listNames(nodeStep('maintenance-off', { node: 'pve3' }), { ...clusterState, guests }), []);
 });
 
 test('the end of maintenance disrupts no guest that stayed, whatever is known about HA', () => {
   for (const ha of [unknownValue('no quorum'), knownValue({ kind: 'unused' } as const)])
-    assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...snapshot, ha }), []);
+    assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...clusterState, ha }), []);
 });
 
 test('a storage server without dependants disrupts only itself', () => {
@@ -97,15 +97,15 @@ test('a storage server without dependants disrupts only itself', () => {
 
 test('a drain disrupts only the guests of its node if the plan lists no moves', () => {
   const tracks = plan.tracks.map(({ out: _out, ...track }) => track);
-  assert.deepEqual(listNames(nodeStep('drain'), snapshot, { ...plan, tracks }), ['pve1', 'moves', 'stops', 'managed']);
+  assert.deepEqual(listNames(nodeStep('drain'), clusterState, { ...plan, tracks }), ['pve1', 'moves', 'stops', 'managed']);
 });
 
 test('a drain also disrupts a container that makes room on another node', () => {
   const out = [{ vmid: 208, title: '', from: 'pve2', to: 'pve3', bytes: 1 }];
   const withRoom = { ...plan, tracks: plan.tracks.map((track) => ({ ...track, out })) };
-  assert.deepEqual(listNames(nodeStep('drain'), snapshot, withRoom), ['pve1', 'moves', 'stops', 'managed', 'makes-room']);
+  assert.deepEqual(listNames(nodeStep('drain'), clusterState, withRoom), ['pve1', 'moves', 'stops', 'managed', 'makes-room']);
   assert.deepEqual(
-    listRestartedGuests('pve3', snapshot, withRoom, config).map(({ name }) => name),
+    listRestartedGuests('pve3', clusterState, withRoom, config).map(({ name }) => name),
     [],
   );
 });
@@ -121,7 +121,7 @@ test('every machine step is disruptive, except those that refresh, restore or ve
 });
 
 test('describes nodes, machines, devices and guests with the cause of their disruption', () => {
-  const list = (step: Step) => listMachinesDisruptedByStep(step, snapshot, plan, config);
+  const list = (step: Step) => listMachinesDisruptedByStep(step, clusterState, plan, config);
   assert.deepEqual(list(nodeStep('upgrade')), [{ kind: 'node', title: 'pve1', name: 'pve1', turn: 'pve1' }]);
   assert.deepEqual(list(machineStep('machines:shut-guests', { dependants: [{ vmid: 201, kind: 'lxc', title: '' }] })), [
     { kind: 'machine', title: 'nas', name: 'nas', turn: 'nas', configKey: 'nas' },

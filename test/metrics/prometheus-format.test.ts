@@ -110,7 +110,7 @@ for (const [which, config, isScheduled, left] of unplanned)
       due,
       isScheduled,
     );
-    const lines = await linesOf(buildMetrics(empty, { version: '1', snapshot: due, isExecuting: false, nextRun: coming }));
+    const lines = await linesOf(buildMetrics(empty, { version: '1', cluster: due, isExecuting: false, nextRun: coming }));
     const reported = lines.flatMap((line) => /^proxroll_reboot_unplanned\{stage="pve",machine="(\w+)",.*\} 1$/.exec(line)?.[1] ?? []);
     assert.deepEqual(reported, left);
   });
@@ -144,7 +144,7 @@ for (const [carried, failedRun, result] of carriers)
 
 test('exports the pending updates of each node, and none for an unreachable node', async () => {
   const lines = await linesOf(
-    buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', snapshot: seen, isExecuting: false }),
+    buildMetrics(addClusterStateToMetricsHistory(empty, seen), { version: '1', cluster: seen, isExecuting: false }),
   );
   const of = (node: string): readonly string[] =>
     lines.flatMap((line) => (line.includes(`node="${node}"`) ? [line.replace(/node="\w+",|,?cluster="\w+"/g, '')] : []));
@@ -190,7 +190,7 @@ test('does not overwrite a newer run when an older one is read again', () => {
 });
 
 test('exports metrics for a site without any runs', async () => {
-  const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: seen, isExecuting: false }));
+  const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', cluster: seen, isExecuting: false }));
   assert.match(text, /^proxroll_run_in_progress\{.*\} 0$/m);
   assert.doesNotMatch(text, /proxroll_last_run|NaN|undefined/);
 });
@@ -198,7 +198,7 @@ test('exports metrics for a site without any runs', async () => {
 test('escapes node and cluster names', async () => {
   const odd = { ...seen, membership: { kind: 'cluster', name: 'a"b\\c', quorum: unknownValue('') } } as const;
   assert.match(
-    await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: odd, isExecuting: false })),
+    await formatPrometheusMetrics(buildMetrics(empty, { version: '1', cluster: odd, isExecuting: false })),
     /cluster="a\\"b\\\\c"/,
   );
 });
@@ -209,7 +209,7 @@ test('promtool accepts the metrics', { skip: missing('promtool') }, async () => 
     toRunState(untilPaused),
   );
   const text = await formatPrometheusMetrics(
-    buildMetrics(remembered, { version: '1', snapshot: seen, lastRun: toRunState(untilPaused), isExecuting: false }),
+    buildMetrics(remembered, { version: '1', cluster: seen, lastRun: toRunState(untilPaused), isExecuting: false }),
   );
   assert.ok(text.endsWith('\n') && !text.includes('\r'));
   assert.deepEqual(ran('promtool', ['check', 'metrics'], text), { exit: 0, out: '' });

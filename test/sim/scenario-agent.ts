@@ -38,9 +38,9 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
     onWait: (findings, remainingMs) => life.say(formatScheduledRunWaitMessage(findings, remainingMs)),
     stop: life.stop,
     onEvent,
-    onClusterState: (snapshot) => outward.onClusterState(snapshot),
-    onFindings: (findings, snapshot) => {
-      outward.onClusterState(snapshot);
+    onClusterState: (cluster) => outward.onClusterState(cluster),
+    onFindings: (findings, cluster) => {
+      outward.onClusterState(cluster);
       for (const { text } of formatFindingLogLines(findings.filter(({ severity }) => severity !== 'info'))) life.say(text);
     },
   });

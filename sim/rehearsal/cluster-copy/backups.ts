@@ -6,11 +6,11 @@ import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { GuestSpec } from '../../world/spec.ts';
 
 /** Returns a function that looks up one guest's backup. Its result is empty if the storages were not queried. */
-export function createBackupSpecLookup(snapshot: ClusterState): (guest: GuestFacts) => Pick<GuestSpec, 'backup'> {
-  const { backupListings, takenAtMs } = snapshot;
+export function createBackupSpecLookup(cluster: ClusterState): (guest: GuestFacts) => Pick<GuestSpec, 'backup'> {
+  const { backupListings, takenAtMs } = cluster;
   if (backupListings === undefined) return () => ({});
   // The rehearsal's own configuration checks the age, so only the validity of the backup matters here.
-  const judge = createBackupChecker(snapshot, { backups: { newest: '100y' } });
+  const judge = createBackupChecker(cluster, { backups: { newest: '100y' } });
   const oldestFirst = backupListings
     .flatMap(({ storage, node, backups }) => valueOrDefault(backups, []).map((backup) => ({ ...backup, storage, node })))
     .sort((a, b) => a.atMs - b.atMs);

@@ -21,25 +21,25 @@ export interface ClusterCopy {
   readonly missing: readonly string[];
 }
 
-export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
+export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
   const gaps = new Set<string>();
   const missing: CopyGapReporter = (text) => void gaps.add(text);
-  const guests = listPlacedGuests(snapshot, missing);
-  const storages = valueOrDefault(snapshot.storages, []);
-  if (!snapshot.storages.known) missing(`the storages (${snapshot.storages.why})`);
-  const ceph = getPresentCeph(snapshot, missing);
-  const services = snapshot.ha.known && snapshot.ha.value.kind === 'used' ? snapshot.ha.value.services : [];
+  const guests = listPlacedGuests(cluster, missing);
+  const storages = valueOrDefault(cluster.storages, []);
+  if (!cluster.storages.known) missing(`the storages (${cluster.storages.why})`);
+  const ceph = getPresentCeph(cluster, missing);
+  const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
   const stays = new Set(services.flatMap(({ sid, failback }) => (failback === false ? [sid] : [])));
   const guestBytes = new Map(
-    snapshot.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(getGuestMemoryBytes))]),
+    cluster.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(getGuestMemoryBytes))]),
   );
-  const memoryShares = new Map(snapshot.nodes.map((node) => [node.name, getGuestMemoryShare(node, guestBytes.get(node.name) ?? 0)]));
-  const getBackupSpec = createBackupSpecLookup(snapshot);
+  const memoryShares = new Map(cluster.nodes.map((node) => [node.name, getGuestMemoryShare(node, guestBytes.get(node.name) ?? 0)]));
+  const getBackupSpec = createBackupSpecLookup(cluster);
   const world: WorldSpec = {
-    ...(snapshot.membership.kind === 'cluster' ? { name: snapshot.membership.name } : {}),
-    clustered: snapshot.membership.kind === 'cluster',
+    ...(cluster.membership.kind === 'cluster' ? { name: cluster.membership.name } : {}),
+    clustered: cluster.membership.kind === 'cluster',
     nodes: Object.fromEntries(
-      snapshot.nodes.map((node) => [
+      cluster.nodes.map((node) => [
         node.name,
         buildNodeSpec(
           node,
@@ -62,7 +62,7 @@ export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
             {
               isLocal: (storage) => isLocal(storage, guest.node, storages),
               failback: !stays.has(getHaServiceId(guest)),
-              takenAtMs: snapshot.takenAtMs,
+              takenAtMs: cluster.takenAtMs,
               memoryShare: memoryShares.get(guest.node) ?? 1,
             },
             missing,
@@ -70,30 +70,30 @@ export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
         },
       ]),
     ),
-    storages: buildStorageSpecs(snapshot, storages),
-    ...(snapshot.mappings?.known === true && snapshot.mappings.value.length > 0
-      ? { mappings: Object.fromEntries(snapshot.mappings.value.map(({ id, kind, nodes, live }) => [id, { kind, nodes, live }])) }
+    storages: buildStorageSpecs(cluster, storages),
+    ...(cluster.mappings?.known === true && cluster.mappings.value.length > 0
+      ? { mappings: Object.fromEntries(cluster.mappings.value.map(({ id, kind, nodes, live }) => [id, { kind, nodes, live }])) }
       : {}),
-    ...(snapshot.networkNodes === undefined ? {} : { networks: snapshot.networkNodes }),
-    ...(snapshot.crs === undefined ? {} : { crs: snapshot.crs }),
-    ...(snapshot.migrationNetwork === undefined ? {} : { migrationNetwork: snapshot.migrationNetwork }),
-    ...(snapshot.maxWorkers === undefined ? {} : { maxWorkers: snapshot.maxWorkers }),
-    ...buildQuorumSpec(snapshot, missing),
-    ...buildHaSpec(snapshot, missing),
-    ...(ceph === undefined ? {} : { ceph: buildCephSpec(ceph, snapshot, missing) }),
+    ...(cluster.networkNodes === undefined ? {} : { networks: cluster.networkNodes }),
+    ...(cluster.crs === undefined ? {} : { crs: cluster.crs }),
+    ...(cluster.migrationNetwork === undefined ? {} : { migrationNetwork: cluster.migrationNetwork }),
+    ...(cluster.maxWorkers === undefined ? {} : { maxWorkers: cluster.maxWorkers }),
+    ...buildQuorumSpec(cluster, missing),
+    ...buildHaSpec(cluster, missing),
+    ...(ceph === undefined ? {} : { ceph: buildCephSpec(ceph, cluster, missing) }),
   };
-  reportGeneralGaps(snapshot, guests, storages, missing);
-  return { world, ownNode: snapshot.ownNode, startMs: snapshot.takenAtMs, missing: [...gaps] };
+  reportGeneralGaps(cluster, guests, storages, missing);
+  return { world, ownNode: cluster.ownNode, startMs: cluster.takenAtMs, missing: [...gaps] };
 }
 
 /** Reports what discovery never reveals about any cluster. */
 function reportGeneralGaps(
-  snapshot: ClusterState,
+  cluster: ClusterState,
   guests: readonly GuestFacts[],
   storages: readonly StorageFacts[],
   missing: CopyGapReporter,
 ): void {
-  const tasks = valueOrDefault(snapshot.tasks, []);
+  const tasks = valueOrDefault(cluster.tasks, []);
   if (tasks.length > 0)
     missing(`tasks that are currently running (${[...new Set(tasks.map((task) => `${task.type} on ${task.node}`))].join(', ')})`);
   const copied = guests.some(
@@ -108,13 +108,13 @@ function reportGeneralGaps(
 }
 
 /** Returns the guests whose node is a member of the cluster. */
-function listPlacedGuests(snapshot: ClusterState, missing: CopyGapReporter): readonly GuestFacts[] {
-  if (!snapshot.guests.known) {
-    missing(`all guests (${snapshot.guests.why})`);
+function listPlacedGuests(cluster: ClusterState, missing: CopyGapReporter): readonly GuestFacts[] {
+  if (!cluster.guests.known) {
+    missing(`all guests (${cluster.guests.why})`);
     return [];
   }
-  const names = new Set(snapshot.nodes.map((node) => node.name));
-  return snapshot.guests.value.filter((guest) => {
+  const names = new Set(cluster.nodes.map((node) => node.name));
+  return cluster.guests.value.filter((guest) => {
     if (!names.has(guest.node)) missing(`guest ${guest.vmid}, because its node ${guest.node} is not in the cluster`);
     return names.has(guest.node);
   });
@@ -138,7 +138,7 @@ function isLocal(storage: string, node: string, rows: readonly StorageFacts[]): 
 }
 
 /** The default storages `local` and `shared` are disabled unless the real cluster has them too. */
-function buildStorageSpecs(snapshot: ClusterState, rows: readonly StorageFacts[]): Readonly<Record<string, StorageSpec>> {
+function buildStorageSpecs(cluster: ClusterState, rows: readonly StorageFacts[]): Readonly<Record<string, StorageSpec>> {
   const specs: Record<string, StorageSpec> = { local: { nodes: [] }, shared: { nodes: [] } };
   for (const storage of [...new Set(rows.map((row) => row.storage))].sort()) {
     const own = rows.filter((row) => row.storage === storage);
@@ -149,8 +149,8 @@ function buildStorageSpecs(snapshot: ClusterState, rows: readonly StorageFacts[]
       type: first.plugin,
       shared: first.shared,
       content: first.content.join(','),
-      ...getStorageServer(storage, snapshot),
-      ...(nodes.length === snapshot.nodes.length ? {} : { nodes }),
+      ...getStorageServer(storage, cluster),
+      ...(nodes.length === cluster.nodes.length ? {} : { nodes }),
     };
   }
   return specs;

@@ -83,7 +83,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const clusterState = await discoverCluster(runtime);
       const { nodes } = runtime.stages;
       return flagStalePackageLists(runtime, {
-        snapshot: clusterState,
+        cluster: clusterState,
         findings: [
           ...(await listClusterHoldFindings(runtime)),
           ...nodes.check(clusterState, runtime.config, await buildPreflightCheckScope(runtime, [])),
@@ -113,7 +113,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     },
     announceRun: async (startsMs, upcoming) => {
       await markUpcomingRunAnnounced(store, startsMs);
-      if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.snapshot);
+      if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.cluster);
     },
     observe: () => discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), []),
     startOrResume: async (options) =>

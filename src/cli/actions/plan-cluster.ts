@@ -65,11 +65,11 @@ export async function discoverClusterAndBuildPlan(
   const holdFindings = await listClusterHoldFindings(runtime);
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
-    return flagStalePackageLists(runtime, { snapshot: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) });
+    return flagStalePackageLists(runtime, { cluster: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) });
   const refreshFindings = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
   const clusterState = await discoverCluster(runtime);
   return {
-    snapshot: clusterState,
+    cluster: clusterState,
     findings: [
       ...holdFindings,
       ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),

@@ -105,7 +105,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
   const isNew = blockingRun === undefined || blockingRun.state === undefined || pausedRunNeedsOperator(blockingRun.state);
-  const { findings, plan, snapshot } = await actions.plan({
+  const { findings, plan, cluster } = await actions.plan({
     nodes: [],
     ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
@@ -125,7 +125,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const approval =
     isNew && triggerRequiresPlanApproval({ kind: 'timer' }, config) ? { approval: await getPlanApprovalStatus(actions, config, plan) } : {};
   const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
-  await actions.announceRun(startsMs, { run, snapshot });
+  await actions.announceRun(startsMs, { run, cluster });
   await actions.flushListeners();
   return `${start}; its plan was sent`;
 }

@@ -16,7 +16,7 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
-      const closedWindow = listClosedWindowFindings(await session.config(), planned.snapshot.takenAtMs);
+      const closedWindow = listClosedWindowFindings(await session.config(), planned.cluster.takenAtMs);
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...[...closedWindow, ...planned.findings]];
       const reasons = explainSkippedNodesAndGuests(subject, { ...planned, findings }, config);

@@ -172,7 +172,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutco
   await releaseLockOfEndedDrain(runtime);
   const decision = await waitUntilRunMayStart(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
-  const { run, snapshot: initialState, findings } = decision;
+  const { run, cluster: initialState, findings } = decision;
   if (decision.kind === 'blocked') {
     // If another node has just started a run, that run is what made the checks fail, so the outcome is "busy" instead of "blocked".
     const wasFree = initialState.lock.known && initialState.lock.value === 'free';

@@ -32,7 +32,7 @@ import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 interface Observation {
   /** The id that the run gets if it begins. */
   readonly run: string;
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan?: Plan;
 }
@@ -126,7 +126,7 @@ async function observe(runtime: Runtime, { only, trigger }: RunOptions): Promise
   const names = new Set(await store.list('runs'));
   const run = generateRunId(clock, random, (name) => names.has(name));
   const scope = { run, only, accepted: listRequestedAcceptances(trigger) };
-  return { run, snapshot: cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, scope) };
+  return { run, cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, scope) };
 }
 
 /** Repeats the preflight checks. If a node fails to respond, for example during a backup, the previous blocking results are kept. */
@@ -145,7 +145,7 @@ async function observeAgain(runtime: Runtime, options: RunOptions, previous: Obs
 async function observeWithPlan(
   runtime: Runtime,
   { only, trigger }: RunOptions,
-  { run, snapshot: stale }: Observation,
+  { run, cluster: stale }: Observation,
 ): Promise<Observation> {
   const refreshFailures = await refreshPackageLists(runtime, stale, only, () => undefined);
   const cluster = await runtime.stages.nodes.discover(runtime);
@@ -156,5 +156,5 @@ async function observeWithPlan(
   // configuration file.
   const isFullPlan = trigger.kind === 'timer' && only.length === 0 && runtime.onlyStages === undefined;
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan ? findings : undefined);
-  return { run, snapshot: cluster, findings, plan };
+  return { run, cluster, findings, plan };
 }

@@ -52,7 +52,7 @@ for (const [name, expected] of Object.entries(layouts))
     assert.equal(kernel.value.loader?.kind, name.includes('-esp-') ? 'managed' : 'grub');
     const pending = knownValue(packageSet('libc6'));
     const found = runCheck('boot-loader', {
-      snapshot: clusterState({ nodes: [node('pve1'), node('pve2', { facts: { kernel, pending } }), node('pve3')] }),
+      cluster: clusterState({ nodes: [node('pve1'), node('pve2', { facts: { kernel, pending } }), node('pve3')] }),
       config: config(),
     });
     assert.equal(found.length, expected.lacking === undefined ? 0 : 1);

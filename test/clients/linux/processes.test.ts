@@ -60,7 +60,7 @@ test('reports VMs on an old QEMU and daemons on old binaries as separate finding
     staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)),
     vmProcesses: knownValue(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n')),
   };
-  const found = runCheck('replaced-programs', { snapshot: clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
+  const found = runCheck('replaced-programs', { cluster: clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
   assert.deepEqual(
     found.map(({ severity, what, seen }) => [severity, what, seen]),
     [
@@ -77,7 +77,7 @@ test('reports VMs on an old QEMU and daemons on old binaries as separate finding
 test('does not advise migrating a VM when there is no other node', () => {
   const facts = { staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
-  const [qemu] = runCheck('replaced-programs', { snapshot: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
+  const [qemu] = runCheck('replaced-programs', { cluster: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
   assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
 });
 

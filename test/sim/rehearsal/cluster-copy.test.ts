@@ -185,7 +185,7 @@ for (const [what, world, keys] of cases)
   test(`the copy leads to the same findings and the same plan: ${what}`, async () => {
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
-    const copy = buildClusterCopy(real.snapshot);
+    const copy = buildClusterCopy(real.cluster);
     const copyResult = await planSimulatedCluster(copy, policy);
     assert.deepEqual(listCopyDifferences(real, copyResult), []);
     assert.deepEqual(copyResult.findings.map(withoutAges), real.findings.map(withoutAges));
@@ -194,7 +194,7 @@ for (const [what, world, keys] of cases)
 
 test('copies the failback setting of an HA service', async () => {
   const world: WorldSpec = { ...threeNodeWorld, guests: { 102: { on: 'pve2', ha: { failback: false } }, 103: { on: 'pve3', ha: {} } } };
-  const { snapshot: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
+  const { cluster: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
   const { guests = {} } = buildClusterCopy(seen).world;
   assert.deepEqual([guests[102]?.ha, guests[103]?.ha], [{ state: 'started', failback: false }, { state: 'started' }]);
 });
@@ -202,7 +202,7 @@ test('copies the failback setting of an HA service', async () => {
 test('copies the startup order and delays of a guest', async () => {
   const startup = 'order=2,up=600,down=300';
   const world: WorldSpec = { ...threeNodeWorld, guests: { 101: { on: 'pve1', config: { startup } }, 102: { on: 'pve1' } } };
-  const { snapshot: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
+  const { cluster: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
   const { guests = {} } = buildClusterCopy(seen).world;
   assert.deepEqual([guests[101]?.config?.['startup'], guests[102]?.config?.['startup']], [startup, undefined]);
 });
@@ -214,7 +214,7 @@ for (const [what, world] of [
   test(`copies the node priorities of ${what}`, async () => {
     const rule = { services: ['vm:102'], nodes: ['pve1', 'pve2', 'pve3'], priorities: { pve2: 3, pve3: 2 } };
     const ruled: WorldSpec = { ...world, guests: { 102: { on: 'pve2', ha: {} } }, ha: { rules: [rule] } };
-    const { snapshot: seen } = await planSimulatedCluster({ world: ruled, ownNode: 'pve1' }, config());
+    const { cluster: seen } = await planSimulatedCluster({ world: ruled, ownNode: 'pve1' }, config());
     assert.deepEqual(buildClusterCopy(seen).world.ha?.rules, [rule]);
   });
 
@@ -236,7 +236,7 @@ for (const [what, world, keys] of runs)
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
     const played = async (spec: WorldSpec) => (await simulateRun(scenarioOn(spec, policy), { version: 'x' })).rehearsed;
-    const [original, copy] = [await played(world), await played(buildClusterCopy(real.snapshot).world)];
+    const [original, copy] = [await played(world), await played(buildClusterCopy(real.cluster).world)];
     assert.equal(copy.end.kind, original.end.kind);
     assert.deepEqual(copy.broken, []);
     assert.deepEqual(

@@ -8,8 +8,8 @@ import { config } from '../../builders.ts';
 let stage: FaultTargets;
 before(async () => {
   const policy = config({ guests: { by_vmid: { '110': 'shutdown', '112': 'restart' } } });
-  const { snapshot, plan } = await planSimulatedCluster({ world: fiveNodeWorld, ownNode: 'pve1' }, policy);
-  stage = { world: fiveNodeWorld, ownNode: 'pve1', config: policy, snapshot, plan };
+  const { cluster, plan } = await planSimulatedCluster({ world: fiveNodeWorld, ownNode: 'pve1' }, policy);
+  stage = { world: fiveNodeWorld, ownNode: 'pve1', config: policy, cluster, plan };
 });
 
 const words: readonly (readonly [words: string, written: object])[] = [

@@ -39,7 +39,7 @@ export async function readStorageDependencies(
   fresh?: ClusterState,
 ): Promise<Dependencies> {
   if (!machines.some((machine) => mayServeStorage(machine, context.getClusterState()))) return [];
-  const observed = fresh ?? (await refreshClusterState(context)).snapshot;
+  const observed = fresh ?? (await refreshClusterState(context)).cluster;
   const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
   const consumers: string[] = [];
   for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {
@@ -107,7 +107,7 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
     mayServeStorage(guestToMachineIdentity(guest), cached);
   if (cached.guests.known && !cached.guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined && isServer(guest)))
     return [];
-  const { snapshot: cluster } = await refreshClusterState(context);
+  const { cluster } = await refreshClusterState(context);
   const dependencies: QueryResult<MachineDependency>[] = [];
   const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, config);
   const affected = guests.filter((guest) => !isMovedRegardlessOfStep(guest, step, cluster, context));
@@ -140,7 +140,7 @@ export async function readDependenciesOfStoppedGuests(guests: readonly GuestFact
   const cached = context.getClusterState();
   if (cached.nameServers === undefined && !guests.some((guest) => servesBackupsOrFiles(guest, cached, context.runtime.config)))
     return dependencies;
-  const { snapshot: cluster, guests: current } = await refreshClusterState(context);
+  const { cluster, guests: current } = await refreshClusterState(context);
   const circumstances = { together: guests.map(({ vmid }) => vmid) };
   for (const guest of current.filter(({ vmid }) => circumstances.together.includes(vmid))) {
     const found = [

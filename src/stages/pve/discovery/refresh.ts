@@ -15,7 +15,7 @@ import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 export interface ClusterWithGuests {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly guests: readonly GuestFacts[];
 }
 
@@ -64,7 +64,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
   const ageS = measureAge(readTimeline(context), previous.takenAtMs).ms / 1000;
   const isNew = ({ status, uptimeS }: NodeResource) => (uptimeS === undefined ? status === 'unknown' : uptimeS < ageS);
   const booted = new Set([...rows.values()].flatMap((row) => (isNew(row) ? [row.name] : [])));
-  return { snapshot: cluster, guests, booted };
+  return { cluster, guests, booted };
 }
 
 /**

@@ -154,7 +154,7 @@ interface CapacityMove {
 /** Lists the planned moves that free capacity on other nodes for the drained guests, and that can start now. */
 export function listReadyCapacityMoves(node: string, situation: Situation): readonly CapacityMove[] {
   const { run, config } = situation;
-  const { guests, snapshot: cluster } = situation.observed.cluster();
+  const { guests, cluster } = situation.observed.cluster();
   const operations = listActiveGuestMoves(run);
   const options = { reservedBytes: getMemoryReservedForMoves(operations, cluster), olderTargets: 'allow', haMaintenance: 'allow' } as const;
   const hasFailed = (vmid: number): boolean => getAttempts(situation, vmid).failures.length > 0;

@@ -21,7 +21,7 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
   const down = request === 'stop' ? [] : listGuestsToRestart(situation);
   const unfinished =
-    (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().snapshot, situation)) ??
+    (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().cluster, situation)) ??
     waitForOperations(step, why, situation) ??
     waitForStorageServer(why, situation) ??
     waitForLockedGuests(step, down, why, situation);

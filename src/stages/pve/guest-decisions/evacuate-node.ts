@@ -36,11 +36,11 @@ export function decideEvacuation(step: DrainStep, situation: Situation): GuestDe
   const listed = observed.cluster();
   // The cluster keeps reporting the guests of a dead node, so the node itself is asked, and its silence is reported. With HA, the missing
   // maintenance mode shows that it has died.
-  if (!getNodeOrThrow(listed.snapshot, node).online && describePendingHaMaintenance(node, situation) === undefined) observed.boot(node);
+  if (!getNodeOrThrow(listed.cluster, node).online && describePendingHaMaintenance(node, situation) === undefined) observed.boot(node);
   const haFailure = findGuestAbandonedByHa(listed) ?? findHaContainerStuckStopped(step, situation);
   if (haFailure !== undefined) return { actions: [requestPause(situation, haFailure)] };
   const remaining = listGuestsBlockingDrain(step, situation);
-  const cluster = observed.locatedCluster(node, listed.snapshot, remaining);
+  const cluster = observed.locatedCluster(node, listed.cluster, remaining);
   const down = listGuestsDownMidMove(situation);
   const [refusal] = remaining.flatMap((guest) => findReasonToGiveUp(guest, situation) ?? []);
   if (refusal !== undefined) return { actions: [requestPause(situation, refusal)] };

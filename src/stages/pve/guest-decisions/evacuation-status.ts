@@ -16,7 +16,7 @@ import { isUp, type Situation } from './situation.ts';
 /** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
 export function listGuestsBlockingDrain({ node, sparesStopped }: DrainStep, situation: Situation): readonly GuestFacts[] {
   const { config } = situation;
-  const { guests, snapshot: cluster } = situation.observed.cluster();
+  const { guests, cluster } = situation.observed.cluster();
   const isSpared = (guest: GuestFacts): boolean =>
     sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
   const here = guests.filter((guest) => guest.node === node && !isSpared(guest));
@@ -40,11 +40,7 @@ function isRunning(guest: GuestFacts, situation: Situation): boolean {
 }
 
 /** Journals the running guests that will stop with their node because their policy is `leave`, so that the run starts them afterwards. */
-export function recordGuestsLeftOnNode(
-  node: string,
-  { guests, snapshot: cluster }: ClusterWithGuests,
-  situation: Situation,
-): readonly GuestAction[] {
+export function recordGuestsLeftOnNode(node: string, { guests, cluster }: ClusterWithGuests, situation: Situation): readonly GuestAction[] {
   return guests
     .filter((guest) => guest.node === node && chooseEvacuationMethod(guest, cluster, situation.config) === 'leave')
     .filter((guest) => findGuestChange(situation.run, guest.vmid) === undefined && isRunning(guest, situation))
@@ -58,7 +54,7 @@ export function describeStartingGuests(node: string, situation: Situation): stri
 
 /** Until a booted node has rejoined and reported its guests, they keep the status from before the boot, which gives no sign of it. */
 export function describeAutostart(node: string, { observed }: Situation): string | undefined {
-  const { guests, snapshot: cluster, booted } = observed.cluster();
+  const { guests, cluster, booted } = observed.cluster();
   const starting = observed.autostart(node, guests);
   if (starting !== undefined) return starting;
   const isStatusOutdated = booted.has(node) || !getNodeOrThrow(cluster, node).online;

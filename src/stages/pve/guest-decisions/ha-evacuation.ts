@@ -41,7 +41,7 @@ export function findHaNode(node: string, { ha }: ClusterState): Extract<HaFacts,
 /** Explains why the node is not in HA maintenance yet. A drain is only complete once it is, even if all guests have already left. */
 export function describePendingHaMaintenance(node: string, { run, observed }: Situation): string | undefined {
   if (!hasOwnHaMaintenance(node, run)) return undefined;
-  const { ha } = observed.cluster().snapshot;
+  const { ha } = observed.cluster().cluster;
   return ha.known ? explainWhyNotInHaMaintenance(ha.value, node) : ha.why;
 }
 
@@ -50,7 +50,7 @@ export function watchHaMaintenance({ node }: DrainStep, situation: Situation): G
   const { config, memory, nowMs } = situation;
   const seen = describePendingHaMaintenance(node, situation);
   if (seen === undefined) return undefined;
-  const { snapshot: cluster } = situation.observed.cluster();
+  const { cluster } = situation.observed.cluster();
   if (nowMs - memory.beganAtMs < minutesToMs(config.deadlines.maintenance))
     return hasHaMaintenanceEnded(node, cluster.ha)
       ? once(situation, 'maintenance', () => [{ kind: 'repeat-maintenance-request', node }])
@@ -82,7 +82,7 @@ export function describeActiveHaMoves(node: string, observed: ClusterWithGuests)
 }
 
 /** Lists the HA services that `describeActiveHaMoves` describes. */
-export function listActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): ReturnType<typeof listHaServices> {
+export function listActiveHaMoves(node: string, { guests, cluster }: ClusterWithGuests): ReturnType<typeof listHaServices> {
   const here = new Set(guests.filter((guest) => guest.node === node).map(getHaServiceId));
   return listHaServices(cluster).filter(
     ({ sid, state, target, requested }) =>
@@ -105,7 +105,7 @@ export function describePendingHaContainerStart(
   { run, observed }: Situation,
   direction: 'off' | 'back' = 'off',
 ): string | undefined {
-  const { guests, snapshot: cluster } = observed.cluster();
+  const { guests, cluster } = observed.cluster();
   const before = getHaServicesBeforeMaintenance(node, run);
   const moved = new Set(
     listHaServices(cluster)

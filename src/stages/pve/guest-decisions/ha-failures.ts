@@ -30,7 +30,7 @@ export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: st
 }
 
 /** Finds an HA guest that is down and that the HA manager will not start again, whether or not this run moved it. */
-export function findGuestAbandonedByHa({ guests, snapshot: cluster }: ClusterWithGuests): PauseError | undefined {
+export function findGuestAbandonedByHa({ guests, cluster }: ClusterWithGuests): PauseError | undefined {
   const errors = new Set(listHaServices(cluster).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
   const lost = guests.find((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
   const failure = findFailedHaServices(cluster);

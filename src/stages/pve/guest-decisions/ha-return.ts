@@ -28,7 +28,7 @@ export function restoreHaState(
   { home, requested }: Extract<TemporaryGuestChange, { kind: 'ha-stopped' }>,
   situation: Situation,
 ): readonly GuestAction[] {
-  const { snapshot: cluster } = situation.observed.cluster();
+  const { cluster } = situation.observed.cluster();
   const isHaUnused = cluster.ha.known && cluster.ha.value.kind === 'unused';
   // The HA manager would start the guest on another node while its own is in maintenance.
   if (guest.ha?.requested === requested || !(isHaUnused || acceptsHaServices(home, cluster))) return [];
@@ -51,7 +51,7 @@ export function recordStrandedHaGuests(
   { run, config, observed, decided }: Situation,
 ): readonly GuestAction[] {
   if (!config.return_guests || decided.has('stranded')) return [];
-  const { guests, snapshot: cluster } = observed.cluster();
+  const { guests, cluster } = observed.cluster();
   const services = getHaServicesBeforeMaintenance(node, run);
   const records = guests.flatMap((guest) => {
     if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestChange(run, guest.vmid) !== undefined) return [];
@@ -78,7 +78,7 @@ export function requestHaMoveHome(
   situation: Situation,
 ): readonly GuestAction[] {
   const { config, observed, nowMs } = situation;
-  const { snapshot: cluster } = observed.cluster();
+  const { cluster } = observed.cluster();
   const { vmid } = guest;
   const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
   if (service?.state !== 'started' || service.target !== undefined || !acceptsHaServices(home, cluster)) return [];
@@ -105,7 +105,7 @@ export function requestHaMoveHome(
 }
 
 function explainIgnoredRequests(guest: GuestFacts, home: string, situation: Situation): string {
-  const { snapshot: cluster } = situation.observed.cluster();
+  const { cluster } = situation.observed.cluster();
   const options = getMigrationOptions(guest, cluster, situation.config, {
     olderTargets: 'allow',
     nearlyFull: 'allow',

@@ -30,7 +30,7 @@ export function decideReturn(step: MoveGuestsBackStep, situation: Situation): Gu
   if (isNothingToReturn(step, situation))
     return end(memory.pause === undefined ? { kind: 'reached', result: { yes: true } } : { kind: 'error', error: memory.pause });
   if (!observed.hasNews()) return end({ kind: 'unchanged' });
-  const { snapshot: cluster } = observed.cluster();
+  const { cluster } = observed.cluster();
   // Revert steps run one after another, so an HA maintenance that is still in place when such a return begins will not end during it.
   const isHeld =
     (step.id !== buildNodeStepId(node, 'return') && hasOwnHaMaintenance(node, run)) || observed.isHeldInMaintenance(node, cluster);

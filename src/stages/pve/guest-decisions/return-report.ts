@@ -107,6 +107,6 @@ export function assessReturn(step: MoveGuestsBackStep, settled: StepProbeResult 
   );
   if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
   if (settled !== undefined) return settled;
-  const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().snapshot);
+  const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().cluster);
   return unsettled === undefined ? buildStepResult(step.node, situation) : { yes: false, seen: unsettled.seen, again: true };
 }

@@ -52,7 +52,7 @@ export function listChangesToRevert(
 /** Returns the guest that stores the consumer's disks, if that guest may still shut down. */
 export function findStoppingServer(consumer: GuestFacts, situation: Situation): GuestFacts | undefined {
   const { run, observed } = situation;
-  const { guests, snapshot: cluster } = observed.cluster();
+  const { guests, cluster } = observed.cluster();
   const touched = new Set([...run.guests.map(({ vmid }) => vmid), ...listVmidsAwaitingStart(run.loans)]);
   return guests.find((guest) => {
     if (!touched.has(guest.vmid) || !usesStorageOfGuest(consumer, guest, cluster)) return false;
@@ -170,7 +170,7 @@ function warnOfExpiredShutdown(
 /** Only the result of the run's own job shows that a rollback has completed. A missing lock does not, because anybody can remove it. */
 function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, situation: Situation): AwayGuest | readonly GuestAction[] {
   const giveUp = [giveUpOnRollback(guest, `fix the cause, then ${formatRevertCommand(change)}`)];
-  if (!getNodeOrThrow(situation.observed.cluster().snapshot, guest.node).online) return giveUp;
+  if (!getNodeOrThrow(situation.observed.cluster().cluster, guest.node).online) return giveUp;
   const { kind } = getJob(guest, situation);
   if (kind === 'working') return { guest, change, need: 'time-to-stop' };
   const { rollbackTo: _snapshot, ...rolledBack } = change;
@@ -238,7 +238,7 @@ function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, situation: Si
 
 /** No guest moves to an older release, so the move becomes permanent. A guest that is down must be started first. */
 function keepOnNewerRelease(guest: GuestFacts, change: TemporaryGuestChange, situation: Situation): readonly GuestAction[] | undefined {
-  const detail = describeStayOnNewerRelease(guest.node, change.home, situation.observed.cluster().snapshot);
+  const detail = describeStayOnNewerRelease(guest.node, change.home, situation.observed.cluster().cluster);
   return detail !== undefined && isUp(situation, guest) ? [closeChange(change, { detail, staysOn: guest.node })] : undefined;
 }
 

@@ -35,7 +35,7 @@ export function sendHome(
 
 function moveHome(guest: GuestFacts, home: string, circumstances: InterruptionCircumstances, situation: Situation): readonly GuestAction[] {
   const { config, observed } = situation;
-  const { snapshot: cluster } = observed.cluster();
+  const { cluster } = observed.cluster();
   const { vmid, node } = guest;
   const phase = findDuePhase(guest, situation);
   const autostart = phase === undefined ? findAutostartSinceArrival(guest, situation) : undefined;

@@ -31,7 +31,7 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
   const { config } = context.runtime;
   if (context.getClusterState().nameServers === undefined) return;
   await waitForEarlierMoveToEnd(node, context);
-  const { snapshot: cluster } = await refreshClusterState(context);
+  const { cluster } = await refreshClusterState(context);
   const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
   if (atRisk.length === 0 || atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
   const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
@@ -56,7 +56,7 @@ export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMainte
       (guest) => servesBackupsOrFiles(guest, cluster, config) && !isNameServer(guest, cluster) && !hasBegunToLeave(guest, cluster),
     );
   if (listServers(context.getClusterState()).length === 0) return;
-  const { snapshot: cluster } = await refreshClusterState(context);
+  const { cluster } = await refreshClusterState(context);
   for (const guest of listServers(cluster))
     for (const target of chooseTarget(guest, cluster, context)) await moveAhead(guest, target, cluster, step, context);
 }
@@ -77,7 +77,7 @@ async function moveAhead(
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
-    hasBegunToLeave(guest, (await refreshClusterState(context)).snapshot)
+    hasBegunToLeave(guest, (await refreshClusterState(context)).cluster)
       ? { value: true }
       : { waitingFor: `the HA manager to move ${title} to ${target}`, onTimeout: () => false };
   return waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context);

@@ -21,7 +21,7 @@ export interface SkippedNodeOrGuestExplanation {
 }
 
 export interface PlanWithFindings {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
 }
@@ -37,7 +37,7 @@ export function explainSkippedNodesAndGuests(
   checked: PlanWithFindings,
   config: Config,
 ): readonly SkippedNodeOrGuestExplanation[] | undefined {
-  const { snapshot: cluster } = checked;
+  const { cluster } = checked;
   if (target === undefined)
     return [
       ...checked.findings.filter(isBlockingFinding).map((finding) => explainFinding(finding, checked, config)),
@@ -50,7 +50,7 @@ export function explainSkippedNodesAndGuests(
 }
 
 function explainNode(node: string, checked: PlanWithFindings, config: Config): readonly SkippedNodeOrGuestExplanation[] {
-  const { snapshot: cluster, findings, plan } = checked;
+  const { cluster, findings, plan } = checked;
   const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
   return [
@@ -79,7 +79,7 @@ function explainWhyGuestStays(
   guest: GuestFacts,
   title: string,
   hasTurn: boolean,
-  { snapshot: cluster, plan }: PlanWithFindings,
+  { cluster, plan }: PlanWithFindings,
   config: Config,
 ): readonly SkippedNodeOrGuestExplanation[] {
   if (!mayGuestBeRunning(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
@@ -118,7 +118,7 @@ function suggestMigrationPolicy(guest: GuestFacts, cluster: ClusterState, config
   return policy === undefined ? '' : `guests.by_vmid.${guest.vmid}: ${policy}`;
 }
 
-function explainFinding(finding: Finding, { plan, snapshot: cluster }: PlanWithFindings, config: Config): SkippedNodeOrGuestExplanation {
+function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, config: Config): SkippedNodeOrGuestExplanation {
   const fixes = finding.check === 'memory' ? suggestMemoryFixes(plan, cluster, config) : [];
   const seen = finding.seen === '' ? '' : ` (${finding.seen})`;
   return { subject: finding.subject, why: `${finding.what}${seen}`, lift: fixes.length === 0 ? finding.next : fixes.join(', or ') };

@@ -102,8 +102,8 @@ function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedSte
  * Returns whether the repeated drain may leave guests with a shutdown policy running during the upgrade. This matters if the first drain
  * found no such guests, and some have been started since.
  */
-function sparesNewlyStartedGuests(upgrade: Step | undefined, { runtime: observed }: RunContext): boolean {
-  return upgrade?.kind === 'upgrade' && observed.config.drain !== 'always' && findEarlyShutdownReason(upgrade.set) === undefined;
+function sparesNewlyStartedGuests(upgrade: Step | undefined, { runtime }: RunContext): boolean {
+  return upgrade?.kind === 'upgrade' && runtime.config.drain !== 'always' && findEarlyShutdownReason(upgrade.set) === undefined;
 }
 
 async function executeRepeatedSteps(node: string, steps: readonly Step[], context: RunContext): Promise<void> {

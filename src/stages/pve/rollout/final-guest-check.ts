@@ -53,7 +53,7 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
   // A node that answered at first may have gone down while we waited for the others.
   const findSilent = async () => listUnreachableNodes(await (clock.elapsed() - beganMs > maxAgeMs ? queryNodes() : firstAnswers));
   try {
-    const [{ guests, snapshot: cluster }, results] = await Promise.all([refreshClusterState(context), firstAnswers]);
+    const [{ guests, cluster }, results] = await Promise.all([refreshClusterState(context), firstAnswers]);
     const booted = results.flatMap(([node, vms]) => ('hasBooted' in vms && vms.hasBooted ? [node] : []));
     const offlineNodes = cluster.nodes.flatMap(({ name, online }) => (online ? [] : [name]));
     const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);

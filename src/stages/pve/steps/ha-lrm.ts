@@ -31,7 +31,7 @@ export function withLrmBlock(drain: StepHandler<DrainStep>): StepHandler<DrainSt
 export async function unblockLrmAfterMaintenance({ id, node }: DisableHaMaintenanceStep, context: RunContext): Promise<void> {
   if (!isLrmBlocked(node, context.state().loans)) return;
   if (id !== buildNodeStepId(node, 'maintenance-off')) {
-    const { nodes } = (await refreshClusterState(context)).snapshot;
+    const { nodes } = (await refreshClusterState(context)).cluster;
     if (!nodes.some(({ name, online }) => name === node && online)) return;
   }
   await unblockLrm(node, context);
@@ -65,6 +65,6 @@ async function mayHaRestartGuest(node: string, context: RunContext): Promise<boo
   if (context.state().loans.some((change) => change.kind === 'ha-stopped' && change.home === node)) return true;
   const { guests } = context.getClusterState();
   if (guests.known && !guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined)) return false;
-  const { ha } = (await refreshClusterState(context)).snapshot;
+  const { ha } = (await refreshClusterState(context)).cluster;
   return !ha.known || mayHaRestartContainerOn(node, ha.value);
 }

@@ -145,7 +145,7 @@ export async function repeatHaMaintenanceRequest(node: string, context: RunConte
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
   const { default: defaultPolicy, by_tag: byTag, by_vmid: byVmid } = context.runtime.config.guests;
   if (![defaultPolicy, ...Object.values(byTag), ...Object.values(byVmid)].includes('shutdown')) return;
-  const { snapshot: cluster, guests } = await refreshClusterState(context);
+  const { cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !mayGuestBeRunning(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'ha-stop') continue;
@@ -161,7 +161,7 @@ async function releaseShutdownGuestsFromHa(node: string, context: RunContext): P
 async function recordGuestsWithoutFailback(node: string, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   if (!config.return_guests || !listHaServices(context.getClusterState()).some(({ failback }) => failback === false)) return;
-  const { snapshot: cluster, guests } = await refreshClusterState(context);
+  const { cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !mayGuestBeRunning(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
     const { vmid, kind } = guest;

@@ -85,8 +85,8 @@ function getPendingReboots({ perRun }: RunContext): NonNullable<PerRunState['pen
   return (perRun.pendingReboots ??= new Map());
 }
 
-function createPendingReboot({ runtime: observed }: RunContext): PendingReboot {
-  const now = observed.ports.clock.elapsed();
+function createPendingReboot({ runtime }: RunContext): PendingReboot {
+  const now = runtime.ports.clock.elapsed();
   return { sinceMs: now, checkedAtMs: now };
 }
 

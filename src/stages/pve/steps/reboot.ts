@@ -385,7 +385,7 @@ async function assertNodeEmpty(
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started these guests on ${node}, then: proxroll resume`,
     });
-  await decideAndPerform((situation) => recordGuestsLeftOnNode(node, { guests, snapshot: cluster }, situation), session);
+  await decideAndPerform((situation) => recordGuestsLeftOnNode(node, { guests, cluster }, situation), session);
 }
 
 /**

@@ -324,7 +324,7 @@ function waitForHaToSettle(nodes: readonly string[], context: RunContext): Promi
 
 async function readUnsettledHaState(nodes: readonly string[], context: RunContext): Promise<UnsettledHaState | undefined> {
   try {
-    const { snapshot: cluster } = await refreshClusterState(context);
+    const { cluster } = await refreshClusterState(context);
     return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;

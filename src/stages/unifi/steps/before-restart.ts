@@ -59,9 +59,9 @@ export async function readDeviceRestartImpact(
   context: RunContext,
 ): Promise<{ network: NetworkTopology; dependency: QueryResult<MachineDependency> }> {
   const { controller, id } = getUnifiControllerForStep(step, context);
-  const { snapshot } = await refreshClusterState(context);
-  const network = await pauseRunOnUnifiControllerError(step, readNetworkTopology(controller, snapshot, context.runtime));
-  const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, snapshot);
+  const { cluster } = await refreshClusterState(context);
+  const network = await pauseRunOnUnifiControllerError(step, readNetworkTopology(controller, cluster, context.runtime));
+  const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, cluster);
   const outage = against && { why: against.why, fix: against.lift ?? 'restart it by hand', transient: mayPass === true };
   return { network, dependency: knownValue({ kind: 'network', ...omitUndefined({ outage }) }) };
 }

@@ -12,7 +12,7 @@ import { config, node, packageSet, clusterState } from '../../../builders.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 
 export interface CheckInput {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly config?: Config;
   readonly scope?: PreflightScope;
 }
@@ -20,7 +20,7 @@ export interface CheckInput {
 /** Returns the findings of one check, in order. */
 export function runCheck(
   word: CheckName,
-  { snapshot: seen, config: wanted = config(), scope = { when: 'start' } }: CheckInput,
+  { cluster: seen, config: wanted = config(), scope = { when: 'start' } }: CheckInput,
 ): readonly Finding[] {
   return runPreflightChecks(seen, wanted, scope).filter((finding) => finding.check === word);
 }
@@ -70,7 +70,7 @@ export const kernelPending = knownValue(packageSet('proxmox-kernel-6.14.11-1-pve
 
 /** Builds a cluster in which one node has these facts. */
 export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): CheckInput {
-  return { snapshot: clusterState({ nodes: buildThreeNodes(name, facts) }) };
+  return { cluster: clusterState({ nodes: buildThreeNodes(name, facts) }) };
 }
 
 /** Builds the scope for one node's turn, with these temporary changes in place. */

@@ -59,7 +59,7 @@ test('says whether it waits for an offline node that it has not asked', () => {
   assert.deepEqual(outcomes, [true, false, false]);
 });
 
-const justBooted = () => ({ snapshot: clusterState({ guests: [] }), guests: [], booted: new Set(['pve1']) });
+const justBooted = () => ({ cluster: clusterState({ guests: [] }), guests: [], booted: new Set(['pve1']) });
 
 testDecisions([
   [

@@ -38,7 +38,7 @@ export function buildSituation(input: SituationInput = {}): Situation {
   const facts: Partial<Observation> = {
     request: () => 'nothing',
     hasNews: () => true,
-    cluster: () => ({ snapshot: cluster, guests: valueOrDefault(cluster.guests, []), booted: new Set() }),
+    cluster: () => ({ cluster, guests: valueOrDefault(cluster.guests, []), booted: new Set() }),
     locatedCluster: () => cluster,
     logFiles: () => [],
     ...input.facts,

@@ -27,7 +27,7 @@ test('does not count a guest as moved if it cannot move', () => {
 test('advises the migrate policy only for a guest that can be migrated', () => {
   const settings = config({ guests: { default: 'shutdown' } });
   const checked = {
-    snapshot: cluster,
+    cluster,
     plan: buildClusterPlan(cluster, settings, []),
     findings: runPreflightChecks(cluster, settings, { when: 'start' }),
   };

@@ -13,7 +13,7 @@ function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): 
   const policy = config(keys);
   return explainSkippedNodesAndGuests(
     on,
-    { snapshot: seen, findings: runPreflightChecks(seen, policy, { when: 'start' }), plan: buildClusterPlan(seen, policy, []) },
+    { cluster: seen, findings: runPreflightChecks(seen, policy, { when: 'start' }), plan: buildClusterPlan(seen, policy, []) },
     policy,
   );
 }

@@ -38,55 +38,51 @@ function withOnlyMds(volume: Pick<GuestVolume, 'storage' | 'volume'>) {
   const cephFs = { standbys: [], fileSystems: [{ name: 'cephfs', ranks: 1, servers: [{ name: 'pve2', state: 'active' }] }] };
   const storages = knownValue([{ ...storage('pve1', 'files'), plugin: 'cephfs' }]);
   return {
-    snapshot: { ...withCeph({ cephFs }), storages, guests: knownValue([{ ...vm, config: knownValue({ ...vm.config.value, volumes }) }]) },
+    cluster: { ...withCeph({ cephFs }), storages, guests: knownValue([{ ...vm, config: knownValue({ ...vm.config.value, volumes }) }]) },
   };
 }
 
 testCheck('ceph', [
-  ['accepts a cluster without Ceph', { snapshot: idle }, 'nothing'],
-  ['accepts a healthy Ceph', { snapshot: withCeph({}) }, 'nothing'],
-  ['blocks if the state is unknown', { snapshot: clusterState({ ceph: unknownValue('timeout') }) }, ['unknown', /timeout/]],
-  ['blocks a reboot because of a warning', { snapshot: withCeph(nearlyFull) }, ['blocker', /OSD_NEARFULL/]],
-  ['accepts a configured code', { snapshot: withCeph(nearlyFull), config: config({ harmless_ceph_checks: ['OSD_NEARFULL'] }) }, 'nothing'],
-  ['only warns if nothing reboots', { snapshot: withCeph(nearlyFull, 'curl') }, ['warning', /OSD_NEARFULL/]],
-  ['blocks a reboot that was not planned', { snapshot: withCeph(nearlyFull, 'curl'), scope: rebootOfPve2 }, ['blocker', /OSD_NEARFULL/]],
-  ['only warns about an external Ceph', { snapshot: withCeph({ ...nearlyFull, ...external }) }, ['warning', /OSD_NEARFULL/]],
+  ['accepts a cluster without Ceph', { cluster: idle }, 'nothing'],
+  ['accepts a healthy Ceph', { cluster: withCeph({}) }, 'nothing'],
+  ['blocks if the state is unknown', { cluster: clusterState({ ceph: unknownValue('timeout') }) }, ['unknown', /timeout/]],
+  ['blocks a reboot because of a warning', { cluster: withCeph(nearlyFull) }, ['blocker', /OSD_NEARFULL/]],
+  ['accepts a configured code', { cluster: withCeph(nearlyFull), config: config({ harmless_ceph_checks: ['OSD_NEARFULL'] }) }, 'nothing'],
+  ['only warns if nothing reboots', { cluster: withCeph(nearlyFull, 'curl') }, ['warning', /OSD_NEARFULL/]],
+  ['blocks a reboot that was not planned', { cluster: withCeph(nearlyFull, 'curl'), scope: rebootOfPve2 }, ['blocker', /OSD_NEARFULL/]],
+  ['only warns about an external Ceph', { cluster: withCeph({ ...nearlyFull, ...external }) }, ['warning', /OSD_NEARFULL/]],
   [
     'blocks the reboot of a node that has only a monitor',
-    { snapshot: withCeph({ ...nearlyFull, ...external, daemons: [{ type: 'mon', id: 'a', host: 'pve2' }] }) },
+    { cluster: withCeph({ ...nearlyFull, ...external, daemons: [{ type: 'mon', id: 'a', host: 'pve2' }] }) },
     ['blocker', /OSD_NEARFULL/],
   ],
-  [
-    'blocks a start that would restart daemons',
-    { snapshot: withCeph({ ...nearlyFull, daemons }, 'ceph-osd') },
-    ['blocker', /OSD_NEARFULL/],
-  ],
+  ['blocks a start that would restart daemons', { cluster: withCeph({ ...nearlyFull, daemons }, 'ceph-osd') }, ['blocker', /OSD_NEARFULL/]],
   [
     'lets a node install Ceph, because the restarts are checked later',
-    { snapshot: withCeph({ ...nearlyFull, daemons }, 'ceph-osd'), scope: beforeNodeScope('pve2') },
+    { cluster: withCeph({ ...nearlyFull, daemons }, 'ceph-osd'), scope: beforeNodeScope('pve2') },
     ['warning', /OSD_NEARFULL/],
   ],
-  ['reports a pool without a spare copy', { snapshot: withCeph(noSpareCopy) }, ['blocker', /OSDs of pve2/]],
-  ['ignores that pool with reboot: never', { snapshot: withCeph(noSpareCopy), config: config({ reboot: 'never' }) }, 'nothing'],
-  ['ignores that pool if the node is only drained', { snapshot: withCeph(noSpareCopy, 'corosync') }, 'nothing'],
-  ['lets a run start during rebalancing', { snapshot: withCeph(rebalancing) }, ['warning', /the run waits/]],
-  ['waits for rebalancing before noout is set', { snapshot: withCeph(rebalancing), scope: rebootOfPve2 }, ['blocker', /rebalancing/]],
+  ['reports a pool without a spare copy', { cluster: withCeph(noSpareCopy) }, ['blocker', /OSDs of pve2/]],
+  ['ignores that pool with reboot: never', { cluster: withCeph(noSpareCopy), config: config({ reboot: 'never' }) }, 'nothing'],
+  ['ignores that pool if the node is only drained', { cluster: withCeph(noSpareCopy, 'corosync') }, 'nothing'],
+  ['lets a run start during rebalancing', { cluster: withCeph(rebalancing) }, ['warning', /the run waits/]],
+  ['waits for rebalancing before noout is set', { cluster: withCeph(rebalancing), scope: rebootOfPve2 }, ['blocker', /rebalancing/]],
   [
     'ignores rebalancing once the run has set noout',
-    { snapshot: withCeph(rebalancing), scope: { ...rebootOfPve2, loans: [{ kind: 'noout', node: 'pve2' }] } },
+    { cluster: withCeph(rebalancing), scope: { ...rebootOfPve2, loans: [{ kind: 'noout', node: 'pve2' }] } },
     'nothing',
   ],
   [
     "ignores the run's own noout on single OSDs",
     {
-      snapshot: withCeph({ groupFlags: { 'osd.1': ['noout'] } }),
+      cluster: withCeph({ groupFlags: { 'osd.1': ['noout'] } }),
       scope: beforeNodeScope('pve2', { kind: 'noout', node: 'pve2', osds: [1] }),
     },
     'nothing',
   ],
   [
     'blocks during a rolling restart on another node',
-    { snapshot: { ...withCeph({}), tasks: rollingRestart }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...withCeph({}), tasks: rollingRestart }, scope: beforeNodeScope('pve2') },
     ['blocker', /task on pve3/],
   ],
   ['blocks the only MDS for a volume', withOnlyMds({ storage: 'files', volume: 'iso/a.iso' }), ['blocker', /used by vm 101/]],
@@ -95,4 +91,4 @@ testCheck('ceph', [
 ]);
 
 test('does not call a rolling restart on another node harmless in the task check', () =>
-  assert.deepEqual(runCheck('tasks', { snapshot: { ...withCeph({}), tasks: rollingRestart }, scope: beforeNodeScope('pve2') }), []));
+  assert.deepEqual(runCheck('tasks', { cluster: { ...withCeph({}), tasks: rollingRestart }, scope: beforeNodeScope('pve2') }), []));

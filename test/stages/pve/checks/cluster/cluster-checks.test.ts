@@ -81,22 +81,22 @@ test('reports all problems in one pass, so that no check hides another', () => {
 testCheck('config-names', [
   [
     'names that exist are fine',
-    { snapshot: clusterState(), config: config({ excluded_nodes: ['pve3'], guests: { by_vmid: { 101: 'shutdown' } } }) },
+    { cluster: clusterState(), config: config({ excluded_nodes: ['pve3'], guests: { by_vmid: { 101: 'shutdown' } } }) },
     'nothing',
   ],
   [
     'an excluded node that does not exist stops the run',
-    { snapshot: clusterState(), config: config({ excluded_nodes: ['pve33'] }) },
+    { cluster: clusterState(), config: config({ excluded_nodes: ['pve33'] }) },
     ['blocker', /excluded_nodes names node pve33/],
   ],
   [
     'a policy for a guest that does not exist stops the run',
-    { snapshot: clusterState(), config: config({ guests: { by_vmid: { 999: 'block' } } }) },
+    { cluster: clusterState(), config: config({ guests: { by_vmid: { 999: 'block' } } }) },
     ['blocker', /guests\.by_vmid\.999/],
   ],
   [
     'a node asked for that does not exist stops the run',
-    { snapshot: clusterState(), scope: { when: 'start', only: ['pve9'] } },
+    { cluster: clusterState(), scope: { when: 'start', only: ['pve9'] } },
     ['blocker', /--node names node pve9/],
   ],
 ]);
@@ -113,29 +113,29 @@ const configured = (differs: HostFacts['corosyncConfig']) =>
   });
 
 testCheck('corosync-config', [
-  ['nodes with one configuration are fine', { snapshot: configured(undefined) }, 'nothing'],
+  ['nodes with one configuration are fine', { cluster: configured(undefined) }, 'nothing'],
   [
     'a node with an older copy of its own stops the run and is named, whichever node is to be patched',
-    { snapshot: configured(knownValue({ cluster: corosync(7), local: corosync(6) })), scope: onlyPve2 },
+    { cluster: configured(knownValue({ cluster: corosync(7), local: corosync(6) })), scope: onlyPve2 },
     ['blocker', /pve3 would not rejoin the cluster after its next boot/, /config_version 6, .* has 7/],
   ],
   [
     'a node with a newer copy does too',
-    { snapshot: configured(knownValue({ cluster: corosync(7), local: corosync(8) })) },
+    { cluster: configured(knownValue({ cluster: corosync(7), local: corosync(8) })) },
     ['blocker', /pve3/],
   ],
-  ['a node without a copy does too', { snapshot: configured(knownValue({ cluster: corosync(7) })) }, ['blocker', /pve3/, /is missing/]],
+  ['a node without a copy does too', { cluster: configured(knownValue({ cluster: corosync(7) })) }, ['blocker', /pve3/, /is missing/]],
   [
     "a node whose cluster file system has another version than this one's stops the run",
-    { snapshot: configured(knownValue({ cluster: corosync(6), local: corosync(6) })) },
+    { cluster: configured(knownValue({ cluster: corosync(6), local: corosync(6) })) },
     ['blocker', /\/etc\/pve on pve3 differs from the copy on pve1/],
   ],
   [
     'a node whose configuration cannot be read stops the run',
-    { snapshot: configured(unknownValue('grep failed')) },
+    { cluster: configured(unknownValue('grep failed')) },
     ['unknown', /grep failed/],
   ],
-  ['a lone node has no configuration', { snapshot: standaloneNodeState() }, 'nothing'],
+  ['a lone node has no configuration', { cluster: standaloneNodeState() }, 'nothing'],
 ]);
 
 const two = [node('pve1', { facts: { pending: kernelPending } }), node('pve2', { facts: { pending: kernelPending } })] as const;
@@ -146,24 +146,24 @@ const accepting = config({ accept_quorum_loss: true });
 testCheck('quorum', [
   [
     'five nodes have votes to spare',
-    { snapshot: clusterState({ nodes: [1, 2, 3, 4, 5].map((n) => node(`pve${n}`)), guests: [] }) },
+    { cluster: clusterState({ nodes: [1, 2, 3, 4, 5].map((n) => node(`pve${n}`)), guests: [] }) },
     'nothing',
   ],
   [
     'three nodes can lose one and no other, which is said',
-    { snapshot: clusterState() },
+    { cluster: clusterState() },
     ['info', /pve1, pve2 and pve3 reboots, the cluster would lose quorum if another node failed/],
   ],
-  ['a lone node has no quorum to lose', { snapshot: standaloneNodeState() }, 'nothing'],
+  ['a lone node has no quorum to lose', { cluster: standaloneNodeState() }, 'nothing'],
   [
     'unknown quorum stops the run',
-    { snapshot: clusterState({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('exit 1') } }) },
+    { cluster: clusterState({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('exit 1') } }) },
     ['unknown', /exit 1/],
   ],
   [
     'an own node that has not heard of its cluster stops the run',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' },
       }),
     },
@@ -177,7 +177,7 @@ testCheck('quorum', [
   [
     'what is left of a cluster that the own node was taken out of may be removed',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: '/etc/corosync/corosync.conf names pve2' },
         nodes: buildThreeNodes('pve1', { corosyncConfig: knownValue({ local: { version: 3, clusterName: 'prod', nodes: [] } }) }),
       }),
@@ -186,78 +186,78 @@ testCheck('quorum', [
   ],
   [
     'no quorum stops the run',
-    { snapshot: clusterState({ membership: cluster(quorum(buildThreeNodes(), { kind: 'none' }, { quorate: false, totalVotes: 1 })) }) },
+    { cluster: clusterState({ membership: cluster(quorum(buildThreeNodes(), { kind: 'none' }, { quorate: false, totalVotes: 1 })) }) },
     ['blocker', /no quorum/, /1 of 3 votes/],
   ],
   [
     'a quorum device that is not trusted stops the run',
-    { snapshot: clusterState({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, seen: 'NA,NV on pve2' })) }) },
+    { cluster: clusterState({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, seen: 'NA,NV on pve2' })) }) },
     ['blocker', /NA,NV on pve2/],
   ],
   [
     'the only node of a cluster has nobody who could lose quorum without it',
     {
-      snapshot: clusterState({ nodes: [node('pve1', { facts: { pending: kernelPending } })], membership: cluster(quorum([node('pve1')])) }),
+      cluster: clusterState({ nodes: [node('pve1', { facts: { pending: kernelPending } })], membership: cluster(quorum([node('pve1')])) }),
     },
     'nothing',
   ],
   [
     'two nodes without anything to break the tie are refused',
-    { snapshot: twoNodes(), scope: onlyPve2 },
+    { cluster: twoNodes(), scope: onlyPve2 },
     ['blocker', /lose quorum while pve2 is down/, /1 of 2 votes would be left, 2 are needed/, /accept_quorum_loss/],
   ],
   [
     'two nodes are let through by accept_quorum_loss, and it is said what stands still',
-    { snapshot: twoNodes(), config: accepting, scope: onlyPve2 },
+    { cluster: twoNodes(), config: accepting, scope: onlyPve2 },
     ['warning', /read-only/],
   ],
   [
     'two nodes with HA are refused whatever is accepted',
-    { snapshot: twoNodes({ ha: knownValue(ha([service('vm:100', 'pve1')], { pve1: {}, pve2: {} })) }), config: accepting, scope: onlyPve2 },
+    { cluster: twoNodes({ ha: knownValue(ha([service('vm:100', 'pve1')], { pve1: {}, pve2: {} })) }), config: accepting, scope: onlyPve2 },
     ['blocker', /fence/],
   ],
   [
     'two nodes with unknown HA are refused whatever is accepted',
-    { snapshot: twoNodes({ ha: unknownValue('pvesh failed') }), config: accepting, scope: onlyPve2 },
+    { cluster: twoNodes({ ha: unknownValue('pvesh failed') }), config: accepting, scope: onlyPve2 },
     ['unknown', /pvesh failed/],
   ],
   [
     'two nodes with a quorum device may go one after the other',
-    { snapshot: twoNodes({ membership: cluster(quorum(two, device)) }) },
+    { cluster: twoNodes({ membership: cluster(quorum(two, device)) }) },
     ['info', /the cluster would lose quorum if another node failed/],
   ],
   [
     'two nodes with two_node may go one after the other',
-    { snapshot: twoNodes({ membership: cluster(quorum(two, { kind: 'none' }, { threshold: 1 })) }) },
+    { cluster: twoNodes({ membership: cluster(quorum(two, { kind: 'none' }, { threshold: 1 })) }) },
     ['info', /the cluster would lose quorum if another node failed/],
   ],
   [
     'accept_quorum_loss is for two nodes only',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
     ['blocker', /bring all nodes and any quorum device back/],
   ],
   [
     'a node that stays up is a warning',
-    { snapshot: twoNodes({ nodes: [node('pve1'), node('pve2')] }), scope: onlyPve2 },
+    { cluster: twoNodes({ nodes: [node('pve1'), node('pve2')] }), scope: onlyPve2 },
     ['warning', /lose quorum/],
   ],
 ]);
 
 testCheck('online', [
-  ['members are fine', { snapshot: clusterState() }, 'nothing'],
+  ['members are fine', { cluster: clusterState() }, 'nothing'],
   [
     'an offline node stops the run',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }) },
     ['blocker', /pve3 is offline/],
   ],
   [
     'an excluded node that is offline stops the run as well',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: config({ excluded_nodes: ['pve3'] }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: config({ excluded_nodes: ['pve3'] }) },
     ['blocker', /pve3 is offline/],
   ],
   [
     'an offline node stops the turn of another',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }), lock: ourLock }), scope: beforeNodeScope('pve2') },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }), lock: ourLock }), scope: beforeNodeScope('pve2') },
     ['blocker', /pve3 is offline/],
   ],
 ]);
@@ -266,28 +266,28 @@ const silentWith = (code: 'unreachable' | 'host-key' | 'login' | 'no-answer') =>
   clusterState({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code, why: 'as ssh said' } }) });
 
 testCheck('ssh', [
-  ['nodes that answer are fine', { snapshot: clusterState() }, 'nothing'],
+  ['nodes that answer are fine', { cluster: clusterState() }, 'nothing'],
   [
     'an unreachable node is unknown',
-    { snapshot: silentWith('unreachable') },
+    { cluster: silentWith('unreachable') },
     ['unknown', /cannot be reached/, /as ssh said/, /sshd is running on pve2/],
   ],
-  ['an unknown host key stops the run', { snapshot: silentWith('host-key') }, ['blocker', /host key/, /pvecm updatecerts/]],
+  ['an unknown host key stops the run', { cluster: silentWith('host-key') }, ['blocker', /host key/, /pvecm updatecerts/]],
   [
     'a refused login stops the run and names the user',
-    { snapshot: silentWith('login'), config: config({ ssh_user: 'patch' }) },
+    { cluster: silentWith('login'), config: config({ ssh_user: 'patch' }) },
     ['blocker', /refuses the SSH login for patch/, /patch@192\.0\.2\.12/],
   ],
-  ['a node that stopped answering is unknown', { snapshot: silentWith('no-answer') }, ['unknown', /console of pve2/]],
+  ['a node that stopped answering is unknown', { cluster: silentWith('no-answer') }, ['unknown', /console of pve2/]],
   [
     'an excluded node that is silent is a warning',
-    { snapshot: silentWith('unreachable'), config: config({ excluded_nodes: ['pve2'] }) },
+    { cluster: silentWith('unreachable'), config: config({ excluded_nodes: ['pve2'] }) },
     ['warning', /will not be patched or receive guests/],
   ],
   [
     'a node that is offline is not named twice',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         nodes: buildThreeNodes('pve2', {}, { online: false, host: { answered: false, code: 'unreachable', why: 'x' } }),
       }),
     },
@@ -296,37 +296,37 @@ testCheck('ssh', [
 ]);
 
 testCheck('lock', [
-  ['a free lock is fine before the run', { snapshot: clusterState() }, 'nothing'],
+  ['a free lock is fine before the run', { cluster: clusterState() }, 'nothing'],
   [
     'the lock of another run stops ours, naming node, run and time',
-    { snapshot: clusterState({ lock: ourLock }) },
+    { cluster: clusterState({ lock: ourLock }) },
     ['blocker', /in progress on pve1/, /run r1/, /2025-09-22 09:00 UTC/, /1 h/],
   ],
-  ['our own lock is not held against us', { snapshot: clusterState({ lock: ourLock }), scope: { when: 'start', run: 'r1' } }, 'nothing'],
+  ['our own lock is not held against us', { cluster: clusterState({ lock: ourLock }), scope: { when: 'start', run: 'r1' } }, 'nothing'],
   [
     'our own lock is not held against us before a node',
-    { snapshot: clusterState({ lock: ourLock }), scope: beforeNodeScope('pve2') },
+    { cluster: clusterState({ lock: ourLock }), scope: beforeNodeScope('pve2') },
     'nothing',
   ],
   [
     'a lock that was lost stops the next node',
-    { snapshot: clusterState(), scope: beforeNodeScope('pve2') },
+    { cluster: clusterState(), scope: beforeNodeScope('pve2') },
     ['blocker', /lost the cluster lock/],
   ],
-  ['an unknown lock stops the run', { snapshot: clusterState({ lock: unknownValue('EIO') }) }, ['unknown', /EIO/]],
+  ['an unknown lock stops the run', { cluster: clusterState({ lock: unknownValue('EIO') }) }, ['unknown', /EIO/]],
 ]);
 
 testCheck('leftovers', [
-  ['no units are fine', { snapshot: clusterState() }, 'nothing'],
+  ['no units are fine', { cluster: clusterState() }, 'nothing'],
   [
     'units of an earlier run stop the run',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-upgrade-r0']) }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-upgrade-r0']) }) }) },
     ['blocker', /proxroll-upgrade-r0/],
   ],
   [
     'units of this run are not held against it',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         nodes: buildThreeNodes('pve2', {
           ourUnits: knownValue(['proxroll-upgrade-r1', 'proxroll-guest-101-r1-2', 'proxroll-reboot-r1.timer']),
         }),
@@ -339,14 +339,14 @@ testCheck('leftovers', [
   [
     'a run whose name begins like ours is another',
     {
-      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-fetch-r12']) }), lock: ourLock }),
+      cluster: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: knownValue(['proxroll-fetch-r12']) }), lock: ourLock }),
       scope: beforeNodeScope('pve2'),
     },
     ['blocker', /r12/],
   ],
   [
     'unknown units stop the run',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: unknownValue('no answer') }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve2', { ourUnits: unknownValue('no answer') }) }) },
     ['unknown', /no answer/],
   ],
 ]);
@@ -358,49 +358,49 @@ const all = (name: string, differs: object) => ({ pve1: {}, pve2: {}, pve3: {}, 
 const maintenanceChange = { kind: 'ha-maintenance', node: 'pve2' } as const;
 
 testCheck('ha', [
-  ['HA that is not used is fine', { snapshot: clusterState() }, 'nothing'],
-  ['HA at rest is fine', { snapshot: inUse([vm, service('ct:102', 'pve2', { state: 'stopped', requested: 'stopped' })]) }, 'nothing'],
-  ['unknown HA stops the run', { snapshot: clusterState({ ha: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
-  ['HA on a lone node is of no concern', { snapshot: standaloneNodeState({ ha: unknownValue('pvesh failed') }) }, 'nothing'],
-  ['no master stops the run', { snapshot: inUse([vm], undefined, { master: '' }) }, ['blocker', /no master/]],
+  ['HA that is not used is fine', { cluster: clusterState() }, 'nothing'],
+  ['HA at rest is fine', { cluster: inUse([vm, service('ct:102', 'pve2', { state: 'stopped', requested: 'stopped' })]) }, 'nothing'],
+  ['unknown HA stops the run', { cluster: clusterState({ ha: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['HA on a lone node is of no concern', { cluster: standaloneNodeState({ ha: unknownValue('pvesh failed') }) }, 'nothing'],
+  ['no master stops the run', { cluster: inUse([vm], undefined, { master: '' }) }, ['blocker', /no master/]],
   [
     'a stale master stops the run',
-    { snapshot: inUse([vm], undefined, { masterAgeS: 45 }) },
+    { cluster: inUse([vm], undefined, { masterAgeS: 45 }) },
     ['blocker', /does not respond/, /last reported 45 s ago/],
   ],
-  ['a master without a time is unknown', { snapshot: inUse([vm], undefined, { masterAgeS: undefined }) }, ['unknown', /no time/]],
+  ['a master without a time is unknown', { cluster: inUse([vm], undefined, { masterAgeS: undefined }) }, ['unknown', /no time/]],
   [
     'a stale LRM stops the run',
-    { snapshot: inUse([vm], all('pve3', { lrmAgeS: 90 })) },
+    { cluster: inUse([vm], all('pve3', { lrmAgeS: 90 })) },
     ['blocker', /HA service \(pve-ha-lrm\) on pve3 does not respond/, /1 min 30 s/],
   ],
-  ['an LRM that restarts stops the run', { snapshot: inUse([vm], all('pve3', { lrmMode: 'restart' })) }, ['blocker', /mode is restart/]],
+  ['an LRM that restarts stops the run', { cluster: inUse([vm], all('pve3', { lrmMode: 'restart' })) }, ['blocker', /mode is restart/]],
   [
     'an LRM without its lock stops the run',
-    { snapshot: inUse([vm], all('pve3', { lrmState: 'lost_agent_lock' })) },
+    { cluster: inUse([vm], all('pve3', { lrmState: 'lost_agent_lock' })) },
     ['blocker', /lost its lock/],
   ],
-  ['a node without a status is unknown', { snapshot: inUse([vm], { pve1: {}, pve2: {} }) }, ['unknown', /reports no status for pve3/]],
+  ['a node without a status is unknown', { cluster: inUse([vm], { pve1: {}, pve2: {} }) }, ['unknown', /reports no status for pve3/]],
   [
     'a node that is fenced stops the run',
-    { snapshot: inUse([vm], all('pve3', { state: 'fence' })) },
+    { cluster: inUse([vm], all('pve3', { state: 'fence' })) },
     ['blocker', /reports pve3 in state fence/],
   ],
-  ['disarmed HA stops the run', { snapshot: inUse([vm], all('pve3', { lrmMode: 'disarm' })) }, ['blocker', /disarmed/]],
+  ['disarmed HA stops the run', { cluster: inUse([vm], all('pve3', { lrmMode: 'disarm' })) }, ['blocker', /disarmed/]],
   [
     'maintenance that is not ours stops the run',
-    { snapshot: inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })) },
+    { cluster: inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })) },
     ['blocker', /pve2 is in HA maintenance/, /disable pve2/],
   ],
   [
     'maintenance that was only asked for stops the run',
-    { snapshot: inUse([vm], all('pve2', { maintenanceRequested: true })) },
+    { cluster: inUse([vm], all('pve2', { maintenanceRequested: true })) },
     ['blocker', /HA maintenance/],
   ],
   [
     'maintenance that a paused run of ours has on loan is not held against it by a check in between',
     {
-      snapshot: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
+      cluster: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
       scope: { when: 'start', run: 'r1', loans: [{ ...maintenanceChange, sinceMs: 0 }] as never },
     },
     'nothing',
@@ -408,7 +408,7 @@ testCheck('ha', [
   [
     'maintenance that is ours is not held against us',
     {
-      snapshot: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
+      cluster: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
       scope: beforeNodeScope('pve2', maintenanceChange),
     },
     'nothing',
@@ -416,7 +416,7 @@ testCheck('ha', [
   [
     'maintenance of another node than ours is held against us',
     {
-      snapshot: { ...inUse([vm], all('pve3', { state: 'maintenance' })), lock: ourLock },
+      cluster: { ...inUse([vm], all('pve3', { state: 'maintenance' })), lock: ourLock },
       scope: beforeNodeScope('pve2', maintenanceChange),
     },
     ['blocker', /pve3/],
@@ -425,7 +425,7 @@ testCheck('ha', [
     (state) =>
       [
         `a service in state ${state} stops the run`,
-        { snapshot: inUse([{ ...vm, state }]) },
+        { cluster: inUse([{ ...vm, state }]) },
         ['blocker', /is being moved, started or stopped/],
       ] as const,
   ),
@@ -433,36 +433,36 @@ testCheck('ha', [
     (state) =>
       [
         `a service in state ${state} stops the run`,
-        { snapshot: inUse([{ ...vm, state }]) },
+        { cluster: inUse([{ ...vm, state }]) },
         ['blocker', /the node of vm:101 has failed/],
       ] as const,
   ),
   [
     'a service in error stops the run and the way out is named',
-    { snapshot: inUse([{ ...vm, state: 'error' }]) },
+    { cluster: inUse([{ ...vm, state: 'error' }]) },
     ['blocker', /ha-manager set vm:101 --state disabled/],
   ],
-  ['a service with a target is on its way', { snapshot: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /moving to pve2/]],
+  ['a service with a target is on its way', { cluster: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /moving to pve2/]],
   [
     'a service about to go home stops the run',
-    { snapshot: inUse([{ ...vm, maintenanceNode: 'pve2' }]) },
+    { cluster: inUse([{ ...vm, maintenanceNode: 'pve2' }]) },
     ['blocker', /about to move \S+ back to pve2/],
   ],
   [
     'a service kept away by our maintenance does not',
     {
-      snapshot: { ...inUse([{ ...vm, maintenanceNode: 'pve2' }], all('pve2', { state: 'maintenance' })), lock: ourLock },
+      cluster: { ...inUse([{ ...vm, maintenanceNode: 'pve2' }], all('pve2', { state: 'maintenance' })), lock: ourLock },
       scope: beforeNodeScope('pve2', maintenanceChange),
     },
     'nothing',
   ],
-  ['a state nobody knows is unknown', { snapshot: inUse([{ ...vm, state: 'sleeping' }]) }, ['unknown', /sleeping/]],
+  ['a state nobody knows is unknown', { cluster: inUse([{ ...vm, state: 'sleeping' }]) }, ['unknown', /sleeping/]],
   [
     'an ignored service may be in any state',
-    { snapshot: inUse([vm, service('vm:102', 'pve2', { requested: 'ignored', state: 'error' })]) },
+    { cluster: inUse([vm, service('vm:102', 'pve2', { requested: 'ignored', state: 'error' })]) },
     'nothing',
   ],
-  ['without a service to care for, an old master is healthy', { snapshot: inUse([], undefined, { masterAgeS: 9000 }) }, 'nothing'],
+  ['without a service to care for, an old master is healthy', { cluster: inUse([], undefined, { masterAgeS: 9000 }) }, 'nothing'],
 ]);
 
 const down = (nodeName: string, differs: Parameters<typeof storage>[2] = {}) =>
@@ -475,27 +475,27 @@ const stoppedNas: TemporaryChange = { kind: 'guest-stopped', vmid: 101, guest: '
 const nowhere = clusterState({ nodes: buildThreeNodes(), storages: [storage('pve2', 'nfs', { available: false })] });
 
 testCheck('storages', [
-  ['storages that work are fine', { snapshot: clusterState() }, 'nothing'],
+  ['storages that work are fine', { cluster: clusterState() }, 'nothing'],
   [
     'a storage for guests that is down on a node stops the run',
-    { snapshot: down('pve2') },
+    { cluster: down('pve2') },
     ['blocker', /storage nfs is not available on pve2/, /pvesm status --storage nfs/],
   ],
-  ['a storage for backups that is down is a warning', { snapshot: down('pve2', { content: ['backup'] }) }, ['warning', /nfs/]],
+  ['a storage for backups that is down is a warning', { cluster: down('pve2', { content: ['backup'] }) }, ['warning', /nfs/]],
   [
     'a storage that is down on an excluded node is a warning',
-    { snapshot: down('pve3'), config: config({ excluded_nodes: ['pve3'] }) },
+    { cluster: down('pve3'), config: config({ excluded_nodes: ['pve3'] }) },
     ['warning', /pve3/],
   ],
   [
     'a storage that is down elsewhere does not stop the turn of a node',
-    { snapshot: { ...down('pve3'), lock: ourLock }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...down('pve3'), lock: ourLock }, scope: beforeNodeScope('pve2') },
     ['warning', /pve3/],
   ],
   [
     'storages of an offline node are not judged',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         nodes: buildThreeNodes('pve2', {}, { online: false }),
         storages: [storage('pve2', 'nfs', { available: false })],
       }),
@@ -504,21 +504,21 @@ testCheck('storages', [
   ],
   [
     'a storage that no node sees while the run has a guest stopped, which may serve it, does not stop the turn of its node',
-    { snapshot: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
+    { cluster: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
     ['warning', /storage nfs is not available on pve2/, /if the storage is served by a guest that this run has stopped/],
   ],
   [
     'a storage that other nodes see is not served by a guest that the run has stopped',
-    { snapshot: { ...down('pve2'), lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
+    { cluster: { ...down('pve2'), lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
     ['blocker', /storage nfs is not available on pve2/],
   ],
   [
     'a storage that no node sees stops the turn of a node where the run has stopped nobody',
-    { snapshot: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2') },
     ['blocker', /storage nfs is not available on pve2/],
   ],
-  ['unknown storages stop the run', { snapshot: clusterState({ storages: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
-  ['a lone node needs no storage elsewhere', { snapshot: standaloneNodeState({ storages: unknownValue('x') }) }, 'nothing'],
+  ['unknown storages stop the run', { cluster: clusterState({ storages: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['a lone node needs no storage elsewhere', { cluster: standaloneNodeState({ storages: unknownValue('x') }) }, 'nothing'],
 ]);
 
 const task = (differs: Partial<TaskFacts> = {}): TaskFacts => ({
@@ -533,37 +533,33 @@ const task = (differs: Partial<TaskFacts> = {}): TaskFacts => ({
 const running = (...tasks: readonly TaskFacts[]) => clusterState({ tasks: knownValue(tasks) });
 
 testCheck('tasks', [
-  ['nobody at work is fine', { snapshot: clusterState() }, 'nothing'],
-  [
-    'a backup stops the run',
-    { snapshot: running(task()) },
-    ['blocker', /a backup of 102 is running on pve2/, /1 min 30 s ago by root@pam/],
-  ],
-  ['any other task stops the run', { snapshot: running(task({ type: 'qmclone' })) }, ['blocker', /task qmclone/]],
+  ['nobody at work is fine', { cluster: clusterState() }, 'nothing'],
+  ['a backup stops the run', { cluster: running(task()) }, ['blocker', /a backup of 102 is running on pve2/, /1 min 30 s ago by root@pam/]],
+  ['any other task stops the run', { cluster: running(task({ type: 'qmclone' })) }, ['blocker', /task qmclone/]],
   [
     'a task on an excluded node is a warning',
-    { snapshot: running(task()), config: config({ excluded_nodes: ['pve2'] }) },
+    { cluster: running(task()), config: config({ excluded_nodes: ['pve2'] }) },
     ['warning', /pve2/],
   ],
   [
     'a task elsewhere does not stop the turn of a node',
-    { snapshot: { ...running(task()), lock: ourLock }, scope: beforeNodeScope('pve3') },
+    { cluster: { ...running(task()), lock: ourLock }, scope: beforeNodeScope('pve3') },
     ['warning', /pve2/],
   ],
-  ['unknown tasks stop the run', { snapshot: clusterState({ tasks: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['unknown tasks stop the run', { cluster: clusterState({ tasks: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
 ]);
 
 testCheck('proxlb', [
-  ['no ProxLB is fine', { snapshot: clusterState() }, 'nothing'],
+  ['no ProxLB is fine', { cluster: clusterState() }, 'nothing'],
   [
     'an HA manager that rebalances by itself stops the run, and the way back is told',
-    { snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' } },
+    { cluster: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' } },
     ['blocker', /--crs ha=dynamic,ha-auto-rebalance=0; afterwards: pvesh set \/cluster\/options --crs ha=dynamic,ha-auto-rebalance=1/],
   ],
   [
     'deactivate_rebalance lets it be switched off',
     {
-      snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' },
+      cluster: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' },
       config: config({ deactivate_rebalance: true }),
     },
     ['info', /will be disabled/, /crs is ha=dynamic,ha-auto-rebalance=1/],
@@ -571,7 +567,7 @@ testCheck('proxlb', [
   [
     'a balancer of the HA manager that is on again stops the turn of a node',
     {
-      snapshot: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha-auto-rebalance=1', lock: ourLock },
+      cluster: { ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha-auto-rebalance=1', lock: ourLock },
       config: config({ deactivate_rebalance: true }),
       scope: beforeNodeScope('pve3'),
     },
@@ -579,13 +575,13 @@ testCheck('proxlb', [
   ],
   [
     'a balancer that is off, or has nobody to move, stops nothing',
-    { snapshot: { ...clusterState(), crs: 'ha-auto-rebalance=1' } },
+    { cluster: { ...clusterState(), crs: 'ha-auto-rebalance=1' } },
     'nothing',
   ],
   [
     'words that belong to a balancer that is off stop nothing',
     {
-      snapshot: {
+      cluster: {
         ...clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }),
         crs: 'ha-auto-rebalance=0,ha-auto-rebalance-margin=5',
       },
@@ -594,13 +590,13 @@ testCheck('proxlb', [
   ],
   [
     'a running ProxLB stops the run',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }) },
     ['blocker', /deactivate_proxlb: true/],
   ],
   [
     'deactivate_proxlb lets it be stopped',
     {
-      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
+      cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
       config: config({ deactivate_proxlb: true }),
     },
     ['info', /will be stopped/],
@@ -608,7 +604,7 @@ testCheck('proxlb', [
   [
     'ProxLB that was started again stops the next node',
     {
-      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }), lock: ourLock }),
+      cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }), lock: ourLock }),
       config: config({ deactivate_proxlb: true }),
       scope: beforeNodeScope('pve3'),
     },
@@ -617,14 +613,14 @@ testCheck('proxlb', [
   [
     'ProxLB on an excluded node stops the run as well',
     {
-      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
+      cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: knownValue(true) }) }),
       config: config({ excluded_nodes: ['pve2'] }),
     },
     ['blocker', /pve2/],
   ],
   [
     'unknown ProxLB stops the run',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: unknownValue('x') }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve2', { proxlb: unknownValue('x') }) }) },
     ['unknown', /ProxLB/],
   ],
 ]);
@@ -634,7 +630,7 @@ test('reports the blockers of all nodes at once', () => {
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { dpkgAudit: knownValue('x') } })),
     guests: [],
   });
-  assert.equal(runCheck('dpkg', { snapshot: bad }).length, 3);
+  assert.equal(runCheck('dpkg', { cluster: bad }).length, 3);
 });
 
 /** This is the last check before a reboot. The node is already patched, so its facts may show neither updates nor a reason to reboot. */
@@ -642,7 +638,7 @@ const patched = clusterState({ nodes: [node('pve1'), node('pve2')], guests: [], 
 testCheck('quorum', [
   [
     'a node that is patched already is taken to leave when it is its turn',
-    { snapshot: patched, scope: beforeNodeScope('pve2') },
+    { cluster: patched, scope: beforeNodeScope('pve2') },
     ['blocker', /lose quorum while pve2 is down/],
   ],
 ]);
@@ -667,7 +663,7 @@ test('allows the reboot of a node that the run put in maintenance and whose disk
 
 /** pve2 is at 192.0.2.12 and exports a storage. */
 const exported = (server: string, ...guests: readonly GuestFacts[]): CheckInput => ({
-  snapshot: { ...clusterState({ nodes: buildThreeNodes(), guests }), storageServers: { export: server, vault: '192.0.2.50' } },
+  cluster: { ...clusterState({ nodes: buildThreeNodes(), guests }), storageServers: { export: server, vault: '192.0.2.50' } },
 });
 const onExport = (vmid: number, node: string, tags: readonly string[] = []): GuestFacts =>
   guest(vmid, { node, tags, configFacts: { volumes: [volume('scsi0', 'export')] } });
@@ -707,7 +703,7 @@ testCheck('storage-servers', [
   [
     'a server that could not be located stops the run',
     {
-      snapshot: {
+      cluster: {
         ...clusterState({ nodes: buildThreeNodes(), guests: [onExport(101, 'pve1')] }),
         storageServers: { export: '192.0.2.50' },
         serverLocations: [{ server: '192.0.2.50', addresses: ['192.0.2.50'], unknownBecause: 'pve3: no answer' }],
@@ -718,7 +714,7 @@ testCheck('storage-servers', [
   [
     'a node that stays up goes on serving',
     {
-      snapshot: {
+      cluster: {
         ...clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')) }), guests: [onExport(101, 'pve1')] }),
         storageServers: { export: '192.0.2.12' },
       },

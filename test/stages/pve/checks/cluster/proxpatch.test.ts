@@ -22,13 +22,13 @@ function withUnreachableExcludedNode(hasProxpatch: boolean) {
   const nodes = buildThreeNodes('pve1', hasProxpatch ? { proxpatch: knownValue({ service: 'off' }) } : {}).map((node) =>
     node.name === 'pve3' ? { ...node, host: { answered: false, code: 'unreachable', why: 'timeout' } as const } : node,
   );
-  return { snapshot: clusterState({ nodes }), config: config({ excluded_nodes: ['pve3'] }) };
+  return { cluster: clusterState({ nodes }), config: config({ excluded_nodes: ['pve3'] }) };
 }
 
 const stop = /on pve2: systemctl disable --now proxpatch\.service$/;
 
 testCheck('proxpatch', [
-  ['passes without ProxPatch', { snapshot: clusterState() }, 'nothing'],
+  ['passes without ProxPatch', { cluster: clusterState() }, 'nothing'],
   ['passes if the service is disabled', withService('off'), 'nothing'],
   ['blocks while the service is active', withService('active'), ['blocker', /is running on pve2/, stop]],
   ['blocks if the service would start at boot', withService('enabled'), ['blocker', /stopped but enabled/, stop]],

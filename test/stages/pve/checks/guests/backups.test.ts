@@ -21,7 +21,7 @@ function buildCluster(backups: Readonly<Record<string, readonly BackupAttempt[]>
     node(name, { facts: { pending: kernelPending, backups: knownValue(backups[name] ?? []) } }),
   );
   const guests = [guest(101, { name: 'web', node: 'pve2' }), guest(102, { name: 'dns', kind: 'lxc', node: 'pve2' })];
-  return { snapshot: clusterState({ nodes, guests: knownValue(guests) }), config: config({ backups: { newest: wanted } }) };
+  return { cluster: clusterState({ nodes, guests: knownValue(guests) }), config: config({ backups: { newest: wanted } }) };
 }
 
 testCheck('backups', [
@@ -43,19 +43,19 @@ testCheck('backups', [
   ['a job of another node says nothing', buildCluster({ pve2: [made(101, 30), made(102, 3)], pve1: [failed(4)] }), 'nothing'],
 ]);
 
-const [first, ...others] = buildCluster({ pve2: [made(101, 20), made(102, 20)] }).snapshot.nodes;
+const [first, ...others] = buildCluster({ pve2: [made(101, 20), made(102, 20)] }).cluster.nodes;
 const unread = (name = 'pve1'): NodeFacts =>
   node(name, { facts: { pending: kernelPending, backups: unknownValue('grep: Input/output error') } });
 
 testCheck('backups', [
   [
     'what cannot be read is not needed where another node has it',
-    { snapshot: { ...buildCluster({}).snapshot, nodes: [unread(), ...others] } },
+    { cluster: { ...buildCluster({}).cluster, nodes: [unread(), ...others] } },
     'nothing',
   ],
   [
     'what cannot be read is neither there nor missing',
-    { snapshot: { ...buildCluster({}).snapshot, nodes: [...(first === undefined ? [] : [first]), unread('pve2')] } },
+    { cluster: { ...buildCluster({}).cluster, nodes: [...(first === undefined ? [] : [first]), unread('pve2')] } },
     ['warning', /^cannot tell whether 2 guests have a backup/, /Input/],
   ],
 ]);
@@ -74,7 +74,7 @@ const offline: BackupListing = { storage: 'usb', backups: unknownValue('storage 
 function required(backupListings: readonly BackupListing[], pending = kernelPending, lock?: string): CheckInput {
   const nodes = ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { pending, backups: knownValue([]) } }));
   const guests = knownValue([guest(101, { name: 'web', node: 'pve2', ...(lock === undefined ? {} : { lock }) })]);
-  return { snapshot: { ...clusterState({ nodes, guests }), backupListings }, config: config({ backups: { newest: '2d' } }) };
+  return { cluster: { ...clusterState({ nodes, guests }), backupListings }, config: config({ backups: { newest: '2d' } }) };
 }
 
 testCheck('backups', [

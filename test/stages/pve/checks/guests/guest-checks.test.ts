@@ -10,20 +10,20 @@ import { config, guest, ha, standaloneNodeState, node, service, clusterState, st
 import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
 /** Places the guests on a cluster whose nodes will all reboot. */
-const where = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: clusterState({ nodes: buildThreeNodes(), guests }) });
+const where = (...guests: readonly GuestFacts[]): CheckInput => ({ cluster: clusterState({ nodes: buildThreeNodes(), guests }) });
 /** Places the guests on a cluster that has no updates pending. */
-const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: clusterState({ guests }) });
+const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ cluster: clusterState({ guests }) });
 const policy = (asked: CheckInput, default_: GuestPolicy, more: object = {}): CheckInput => ({
   ...asked,
   config: config({ guests: { default: default_, ...more } }),
 });
 /** Builds a standalone node that needs a reboot. */
 const lone = (differs: Parameters<typeof standaloneNodeState>[0] = {}): CheckInput => ({
-  snapshot: standaloneNodeState({ nodes: [node('pve1', { nodeId: 0, facts: { pending: kernelPending } })], ...differs }),
+  cluster: standaloneNodeState({ nodes: [node('pve1', { nodeId: 0, facts: { pending: kernelPending } })], ...differs }),
 });
 const haGuest = { ha: { requested: 'started', crmState: 'started' } } as const;
 const withHa = (...guests: readonly GuestFacts[]): CheckInput => ({
-  snapshot: clusterState({
+  cluster: clusterState({
     nodes: buildThreeNodes(),
     guests,
     ha: knownValue(ha(guests.map((each) => service(`vm:${each.vmid}`, each.node)))),
@@ -37,7 +37,7 @@ testCheck('guest-state', [
     where(guest(101), guest(102, { status: knownValue({ kind: 'paused' }) }), guest(103, stopped)),
     'nothing',
   ],
-  ['unknown guests stop the run', { snapshot: clusterState({ guests: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
+  ['unknown guests stop the run', { cluster: clusterState({ guests: unknownValue('pvesh failed') }) }, ['unknown', /pvesh failed/]],
   [
     'a guest of unknown state stops the run',
     where(guest(101, { status: unknownValue('silent') })),
@@ -83,7 +83,7 @@ testCheck('guest-state', [
   ],
   [
     'a guest of another node does not stop the turn of a node',
-    { snapshot: { ...where(guest(101, { status: unknownValue('x') })).snapshot, lock: ourLock }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...where(guest(101, { status: unknownValue('x') })).cluster, lock: ourLock }, scope: beforeNodeScope('pve2') },
     'nothing',
   ],
 ]);
@@ -93,7 +93,7 @@ testCheck('guest-locks', [
   ['guests without locks are fine', where(guest(101)), 'nothing'],
   [
     'a lock with its task says who works',
-    { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { lock: 'backup' })], tasks: backup }) },
+    { cluster: clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { lock: 'backup' })], tasks: backup }) },
     ['blocker', /locked \(backup\)/, /task vzdump holds the lock/],
   ],
   [
@@ -162,7 +162,7 @@ testCheck('guest-policy', [
   ['a lone node whose guests may be stopped is fine', policy(lone(), 'shutdown'), 'nothing'],
   ['a lone node without running guests is fine', lone({ guests: [guest(101, stopped)] }), 'nothing'],
   ['a lone node that is not to reboot needs no words', { ...lone(), config: config({ reboot: 'never' }) }, 'nothing'],
-  ['a lone node that needs no reboot is fine', { snapshot: standaloneNodeState() }, 'nothing'],
+  ['a lone node that needs no reboot is fine', { cluster: standaloneNodeState() }, 'nothing'],
 ]);
 
 const pinned = { configFacts: { pinnedBy: ['hostpci0'] } };
@@ -186,7 +186,7 @@ testCheck('guest-moves', [
   ],
   ['a node that stays up gets a warning', atRest(guest(101, pinned)), ['warning', /cannot be migrated/]],
   ['a locked guest is named by its lock only', where(guest(101, { ...pinned, lock: 'backup' })), 'nothing'],
-  ['a lone node has nowhere to move to', { snapshot: standaloneNodeState({ guests: [guest(101, pinned)] }) }, 'nothing'],
+  ['a lone node has nowhere to move to', { cluster: standaloneNodeState({ guests: [guest(101, pinned)] }) }, 'nothing'],
   ['guests of an excluded node need not move', { ...where(guest(101, pinned)), config: config({ excluded_nodes: ['pve1'] }) }, 'nothing'],
 ]);
 
@@ -208,8 +208,8 @@ testCheck('memory', [
   [
     'unknown memory on the node that the HA manager would pick is not reported as a shortage',
     {
-      snapshot: {
-        ...withHa(guest(101, haGuest)).snapshot,
+      cluster: {
+        ...withHa(guest(101, haGuest)).cluster,
         guests: knownValue([guest(101, haGuest), guest(102, { node: 'pve2', memoryBytes: unknownValue('no status') })]),
       },
     },
@@ -226,7 +226,7 @@ testCheck('memory', [
   ['a node that stays up gets a warning', atRest(guest(101, large)), ['warning', /do not fit/]],
   [
     'before a node only its guests are judged',
-    { snapshot: { ...where(guest(101, large)).snapshot, lock: ourLock }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...where(guest(101, large)).cluster, lock: ourLock }, scope: beforeNodeScope('pve2') },
     'nothing',
   ],
 ]);
@@ -260,7 +260,7 @@ function replicated(
   const facts = 'known' in replicas ? replicas : knownValue(replicas);
   const one = guest(101, { ...haGuest, configFacts: { volumes: [onTank()] }, replicas: facts, ...differs });
   const manager = { ...ha([service(one.kind === 'lxc' ? 'ct:101' : 'vm:101', 'pve1')]), rules: knownValue(rules) };
-  return { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [one], ha: knownValue(manager) }) };
+  return { cluster: clusterState({ nodes: buildThreeNodes(), guests: [one], ha: knownValue(manager) }) };
 }
 const sanOnPve1 = clusterState({
   nodes: buildThreeNodes(),
@@ -277,7 +277,7 @@ const newerHere = clusterState({
 testCheck('guest-moves', [
   [
     'the reasons of each target are told',
-    { snapshot: sanOnPve1 },
+    { cluster: sanOnPve1 },
     ['blocker', /pve2: storage san is not enabled on that node\. pve3: storage san is not enabled on that node/],
   ],
   [
@@ -366,7 +366,7 @@ testCheck('guest-moves', [
   ['a guest that may be copied needs no replica', policy(replicated([replica('pve3')]), 'migrate-with-disks'), 'nothing'],
   [
     'a guest that can only go to an older QEMU is said',
-    { snapshot: newerHere },
+    { cluster: newerHere },
     ['warning', /1 VM on pve1 can only migrate to nodes with an older QEMU/],
   ],
 ]);

@@ -12,7 +12,7 @@ const script = { kind: 'file', executable: true } as const;
 function only(name: string, path: string, there: FileTypeAndPermissions, ...guests: readonly GuestFacts[]): CheckInput {
   const files = (file: FileTypeAndPermissions) => ({ pending: kernelPending, files: { [name]: knownValue({ path, ...file }) } });
   return {
-    snapshot: clusterState({
+    cluster: clusterState({
       nodes: [node('pve1', { facts: files(script) }), node('pve2', { facts: files(there) }), node('pve3', { facts: files(there) })],
       guests,
     }),
@@ -20,7 +20,7 @@ function only(name: string, path: string, there: FileTypeAndPermissions, ...gues
 }
 const ct = (...needs: readonly RequiredHostPath[]): GuestFacts => guest(200, { kind: 'lxc', name: 'dns', configFacts: { needs } });
 const withConfig = (kind: GuestFacts['kind'], configFacts: Partial<GuestConfig>): CheckInput => ({
-  snapshot: clusterState({
+  cluster: clusterState({
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => node(name, { processors: 8, facts: { pending: kernelPending } })),
     guests: [guest(200, { kind, configFacts })],
   }),

@@ -11,10 +11,10 @@ const withGuests = (...guests: readonly ReturnType<typeof guest>[]) => clusterSt
 const snapshot = withGuests(guest(102, { node: 'pve2' }));
 
 testCheck('guest-moves', [
-  ['passes if one target is left', { snapshot, config: config({ never_migrate_to: ['pve3'] }) }, 'nothing'],
+  ['passes if one target is left', { cluster: snapshot, config: config({ never_migrate_to: ['pve3'] }) }, 'nothing'],
   [
     'blocks if every target is in never_migrate_to',
-    { snapshot, config: config({ never_migrate_to: ['pve1', 'pve3'] }) },
+    { cluster: snapshot, config: config({ never_migrate_to: ['pve1', 'pve3'] }) },
     ['blocker', /pve1: it is listed in never_migrate_to/, /remove pve1 or pve3 from never_migrate_to/],
   ],
 ]);
@@ -22,17 +22,17 @@ testCheck('guest-moves', [
 testCheck('config-names', [
   [
     'blocks for a mistyped node',
-    { snapshot, config: config({ never_migrate_to: ['pve9'] }) },
+    { cluster: snapshot, config: config({ never_migrate_to: ['pve9'] }) },
     ['blocker', /^never_migrate_to names node pve9/],
   ],
 ]);
 
 const large = (vmid: number) => guest(vmid, { node: 'pve2', memoryBytes: knownValue(30 * gib) });
 testCheck('memory', [
-  ['passes if two guests can be spread over two nodes', { snapshot: withGuests(large(102), large(104)) }, 'nothing'],
+  ['passes if two guests can be spread over two nodes', { cluster: withGuests(large(102), large(104)) }, 'nothing'],
   [
     'does not count the memory of a node in never_migrate_to',
-    { snapshot: withGuests(large(102), large(104)), config: config({ never_migrate_to: ['pve3'] }) },
+    { cluster: withGuests(large(102), large(104)), config: config({ never_migrate_to: ['pve3'] }) },
     ['blocker', /^(?!.*pve3 can accept).*pve1 can accept/],
   ],
 ]);
@@ -54,7 +54,11 @@ for (const returnGuests of [true, false])
 
 test('why-not names the setting', () => {
   const settings = config({ never_migrate_to: ['pve3'] });
-  const reasons = explainSkippedNodesAndGuests('102', { snapshot, findings: [], plan: buildClusterPlan(snapshot, settings, []) }, settings);
+  const reasons = explainSkippedNodesAndGuests(
+    '102',
+    { cluster: snapshot, findings: [], plan: buildClusterPlan(snapshot, settings, []) },
+    settings,
+  );
   assert.deepEqual(
     reasons?.map(({ why }) => why),
     ['cannot move to pve3: it is listed in never_migrate_to'],

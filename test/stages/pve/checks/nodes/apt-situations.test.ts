@@ -95,7 +95,7 @@ const situations: readonly (readonly [
 for (const [situation, set, finding, decision] of situations)
   test(`${situation}: ${finding === 'nothing' ? 'no finding' : `a finding about ${finding.source}`}, and the node is ${decision}`, () => {
     const seen = buildCluster(set);
-    const found = runCheck('packages', { snapshot: seen });
+    const found = runCheck('packages', { cluster: seen });
     if (finding === 'nothing') assert.deepEqual(found, []);
     else assert.match(found.map(({ what, seen: text }) => `${what}: ${text}`).join(' | '), finding);
     const planned = buildClusterPlan(seen, config(), []).tracks.some((track) => track.node === 'pve2');
@@ -177,7 +177,7 @@ const states = [
 ] as const;
 for (const [obligation, text, scope, severities] of states)
   test(obligation, () => {
-    const found = runCheck('dpkg', { snapshot: auditOf(text), scope });
+    const found = runCheck('dpkg', { cluster: auditOf(text), scope });
     assert.deepEqual(
       found.map(({ severity }) => severity),
       severities,

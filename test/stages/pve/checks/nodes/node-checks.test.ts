@@ -26,11 +26,11 @@ const fetching = (bytes: number, ...rows: readonly (readonly [mountPoint: string
     fetchBytes: knownValue(bytes),
   });
 const excluded = (asked: CheckInput): CheckInput => ({ ...asked, config: config({ excluded_nodes: ['pve2'] }) });
-const turnOfOther = (asked: CheckInput): CheckInput => ({ snapshot: { ...asked.snapshot, lock: ourLock }, scope: beforeNodeScope('pve3') });
+const turnOfOther = (asked: CheckInput): CheckInput => ({ cluster: { ...asked.cluster, lock: ourLock }, scope: beforeNodeScope('pve3') });
 
 const fullRoot = disks(['/', 45 * gib, 3.1 * gib]);
 testCheck('root-space', [
-  ['room on the root file system is fine', { snapshot: clusterState() }, 'nothing'],
+  ['room on the root file system is fine', { cluster: clusterState() }, 'nothing'],
   [
     'a full root file system stops the run',
     fullRoot,
@@ -43,7 +43,7 @@ testCheck('root-space', [
   ['before a node only that node is judged', turnOfOther(fullRoot), 'nothing'],
   [
     'the node whose turn it is is judged',
-    { snapshot: { ...fullRoot.snapshot, lock: ourLock }, scope: beforeNodeScope('pve2') },
+    { cluster: { ...fullRoot.cluster, lock: ourLock }, scope: beforeNodeScope('pve2') },
     ['blocker', /pve2/],
   ],
   ['unknown space stops the run', clusterWithNodeFacts({ fileSystems: unknownValue('df failed') }), ['unknown', /df failed/]],
@@ -92,7 +92,7 @@ testCheck('boot-space', [
 ]);
 
 testCheck('archive-space', [
-  ['room for downloads is fine', { snapshot: clusterState() }, 'nothing'],
+  ['room for downloads is fine', { cluster: clusterState() }, 'nothing'],
   [
     'too little room where the archives lie stops the run',
     disks(['/', 45 * gib, 30 * gib], ['/var', 10 * gib, 300 * mib]),
@@ -119,7 +119,7 @@ const pools = (differs: Partial<ZfsPoolFacts>) =>
     pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', seen: '', ...differs }],
   });
 testCheck('zfs', [
-  ['no ZFS is fine', { snapshot: clusterState() }, 'nothing'],
+  ['no ZFS is fine', { cluster: clusterState() }, 'nothing'],
   ['healthy pools are fine', clusterWithNodeFacts({ zfs: knownValue({ kind: 'healthy' }) }), 'nothing'],
   [
     'a degraded pool stops the run',
@@ -152,7 +152,7 @@ testCheck('zfs', [
 ]);
 
 testCheck('dpkg', [
-  ['whole packages are fine', { snapshot: clusterState() }, 'nothing'],
+  ['whole packages are fine', { cluster: clusterState() }, 'nothing'],
   ['blank lines are whole packages', clusterWithNodeFacts({ dpkgAudit: knownValue('\n') }), 'nothing'],
   [
     'an interrupted dpkg stops the run',
@@ -182,7 +182,7 @@ testCheck('unattended-upgrades', [
 ]);
 
 testCheck('apt-holds', [
-  ['no holds are fine', { snapshot: clusterState() }, 'nothing'],
+  ['no holds are fine', { cluster: clusterState() }, 'nothing'],
   ['a hold on something else is no concern', clusterWithNodeFacts({ aptHolds: knownValue(['htop']) }), 'nothing'],
   ...['pve-qemu-kvm', 'proxmox-kernel-6.14', 'ceph-osd', 'corosync', 'qemu-server', 'libpve-common-perl', 'linux-image-amd64'].map(
     (name) =>
@@ -207,10 +207,10 @@ const withRepositories = (repositories: readonly RepositoryFacts[], differs: Par
 
 /** Builds a standalone node with these repositories in addition to the default ones. */
 const alone = (...rows: readonly RepositoryFacts[]) => ({
-  snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...rows]) } })] }),
+  cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...rows]) } })] }),
 });
 testCheck('repositories', [
-  ['the same suites everywhere are fine', { snapshot: clusterState() }, 'nothing'],
+  ['the same suites everywhere are fine', { cluster: clusterState() }, 'nothing'],
   [
     'another mirror of the same suites is fine',
     withRepositories(usual.map((row) => ({ ...row, uri: 'http://mirror.example/x' }))),
@@ -246,13 +246,13 @@ testCheck('repositories', [
   ],
   [
     'no repository of Proxmox VE is a warning',
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue(debian('trixie')) } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue(debian('trixie')) } })] }) },
     ['warning', /no Proxmox VE repository/],
   ],
   [
     "a third party's stable is no release of Debian",
     {
-      snapshot: standaloneNodeState({
+      cluster: standaloneNodeState({
         nodes: [node('pve1', { facts: { repositories: knownValue([...usual, pve('main', 'stable', 'https://repos.example/deb')]) } })],
       }),
     },
@@ -260,7 +260,7 @@ testCheck('repositories', [
   ],
   [
     "Debian's stable is another release some day",
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('stable')]) } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('stable')]) } })] }) },
     ['blocker', /another Debian release/, /stable/],
   ],
   [
@@ -274,7 +274,7 @@ testCheck('repositories', [
   [
     "Debian's stable that has become another release stops the run",
     {
-      snapshot: standaloneNodeState({
+      cluster: standaloneNodeState({
         nodes: [
           node('pve1', {
             facts: { repositories: knownValue([...usual, ...debian('stable').map((row) => ({ ...row, codename: 'forky' }))]) },
@@ -286,7 +286,7 @@ testCheck('repositories', [
   ],
   [
     'an entry of the next release stops the run',
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('forky')]) } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...debian('forky')]) } })] }) },
     ['blocker', /pve1 runs trixie/, /forky/],
   ],
   ['an unknown release stops the run', clusterWithNodeFacts({ codename: unknownValue('no os-release') }), ['unknown', /no os-release/]],
@@ -328,7 +328,7 @@ testCheck('repositories', [
   [
     'a mirror of an older Debian stops the run',
     {
-      snapshot: standaloneNodeState({
+      cluster: standaloneNodeState({
         nodes: [
           node('pve1', { facts: { repositories: knownValue([...usual, pve('main', 'bookworm', 'http://mirror.example/debian/')]) } }),
         ],
@@ -359,7 +359,7 @@ const enterprise = [
   pve('pve-enterprise', 'trixie', 'https://enterprise.proxmox.com/debian/pve'),
 ];
 testCheck('subscription', [
-  ['no subscription is fine without the enterprise repository', { snapshot: clusterState() }, 'nothing'],
+  ['no subscription is fine without the enterprise repository', { cluster: clusterState() }, 'nothing'],
   ['the enterprise repository with a subscription is fine', withRepositories(enterprise, { subscribed: knownValue(true) }), 'nothing'],
   [
     'the enterprise repository without one stops the run',
@@ -430,35 +430,35 @@ testCheck('packages', [
 const versions = (...all: readonly string[]) =>
   clusterState({ nodes: all.map((version, index) => node(`pve${index + 1}`, { facts: { pveVersion: knownValue(version) } })) });
 testCheck('versions', [
-  ['one version everywhere is fine', { snapshot: clusterState() }, 'nothing'],
-  ['different patches are said', { snapshot: versions('9.0.3', '9.0.10', '9.0.3') }, ['info', /pve1 9\.0\.3, pve2 9\.0\.10/]],
+  ['one version everywhere is fine', { cluster: clusterState() }, 'nothing'],
+  ['different patches are said', { cluster: versions('9.0.3', '9.0.10', '9.0.3') }, ['info', /pve1 9\.0\.3, pve2 9\.0\.10/]],
   [
     'different patches are our doing in mid-run',
-    { snapshot: { ...versions('9.0.3', '9.0.10', '9.0.3'), lock: ourLock }, scope: beforeNodeScope('pve1') },
+    { cluster: { ...versions('9.0.3', '9.0.10', '9.0.3'), lock: ourLock }, scope: beforeNodeScope('pve1') },
     'nothing',
   ],
   [
     'different releases stop the run',
-    { snapshot: versions('8.4.1', '9.0.3', '9.0.3') },
+    { cluster: versions('8.4.1', '9.0.3', '9.0.3') },
     ['blocker', /different releases/, /proxroll check --release 9/],
   ],
   [
     'different releases do not stop a drain',
-    { snapshot: versions('8.4.1', '9.0.3', '9.0.3'), config: { ...config(), manualNode: 'pve1' } },
+    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: { ...config(), manualNode: 'pve1' } },
     ['info', /different releases/],
   ],
   [
     'a release of an excluded node counts',
-    { snapshot: versions('8.4.1', '9.0.3', '9.0.3'), config: config({ excluded_nodes: ['pve1'] }) },
+    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: config({ excluded_nodes: ['pve1'] }) },
     ['blocker', /different releases/],
   ],
-  ['Proxmox VE 8 is supported', { snapshot: versions('8.0.0', '8.0.0', '8.0.0') }, 'nothing'],
+  ['Proxmox VE 8 is supported', { cluster: versions('8.0.0', '8.0.0', '8.0.0') }, 'nothing'],
   [
     'Proxmox VE 7 is too old',
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('7.4.17') } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('7.4.17') } })] }) },
     ['blocker', /too old/],
   ],
-  ['the long form of a version is understood', { snapshot: versions('pve-manager/9.0.3/025864202ebb6109', '9.0.3', '9.0.3') }, 'nothing'],
+  ['the long form of a version is understood', { cluster: versions('pve-manager/9.0.3/025864202ebb6109', '9.0.3', '9.0.3') }, 'nothing'],
   [
     'an unknown version stops the run',
     clusterWithNodeFacts({ pveVersion: unknownValue('x') }),
@@ -466,19 +466,19 @@ testCheck('versions', [
   ],
   [
     'a version without a number is unknown',
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('devel') } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { pveVersion: knownValue('devel') } })] }) },
     ['unknown', /devel/],
   ],
 ]);
 
 const offset = (ms: number) => clusterWithNodeFacts({ clockOffsetMs: knownValue(ms) });
 testCheck('clocks', [
-  ['clocks that agree are fine', { snapshot: clusterState() }, 'nothing'],
+  ['clocks that agree are fine', { cluster: clusterState() }, 'nothing'],
   ['clocks too far apart stop the run', offset(-2600), ['blocker', /pve2 and pve[13] are about 3 s apart/, /pve2 -2600 ms/, /2000 ms/]],
   [
     'two nodes that differ in opposite directions are compared with each other',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         nodes: [
           node('pve1'),
           node('pve2', { facts: { clockOffsetMs: knownValue(1500) } }),
@@ -496,7 +496,7 @@ testCheck('clocks', [
 
 const held = knownValue({ path: '/etc/proxroll/hold', text: 'disk swap on Tuesday\n' });
 testCheck('hold', [
-  ['no hold is fine', { snapshot: clusterState() }, 'nothing'],
+  ['no hold is fine', { cluster: clusterState() }, 'nothing'],
   [
     'a node on hold is left out, and its reason is said',
     clusterWithNodeFacts({ hold: held }),
@@ -521,19 +521,19 @@ testCheck('root-space', [
 const withService = (name: string, state: string) =>
   knownValue(Object.fromEntries(pveServiceNames.map((each) => [each, each === name ? state : 'active'])));
 testCheck('services', [
-  ['running services are fine', { snapshot: clusterState() }, 'nothing'],
+  ['running services are fine', { cluster: clusterState() }, 'nothing'],
   ...['pve-cluster', 'corosync', 'pve-ha-lrm', 'pve-ha-crm'].map(
     (name) =>
       [
         `${name} that does not run stops the run, where HA is in use`,
-        { snapshot: clusterState({ nodes: buildThreeNodes('pve2', { services: withService(name, 'failed') }), ha: knownValue(ha([])) }) },
+        { cluster: clusterState({ nodes: buildThreeNodes('pve2', { services: withService(name, 'failed') }), ha: knownValue(ha([])) }) },
         ['blocker', new RegExp(`${name} is not running on pve2`), /it is failed/],
       ] as const,
   ),
   [
     'pve-ha-lrm that does not run stops the run, where it is unknown whether HA is in use',
     {
-      snapshot: clusterState({
+      cluster: clusterState({
         nodes: buildThreeNodes('pve2', { services: withService('pve-ha-lrm', 'inactive') }),
         ha: unknownValue('x'),
       }),
@@ -562,14 +562,14 @@ testCheck('services', [
   ],
   [
     'a lone node has no corosync',
-    { snapshot: standaloneNodeState({ nodes: [node('pve1', { facts: { services: withService('corosync', 'inactive') } })] }) },
+    { cluster: standaloneNodeState({ nodes: [node('pve1', { facts: { services: withService('corosync', 'inactive') } })] }) },
     'nothing',
   ],
   ['unknown services stop the run', clusterWithNodeFacts({ services: unknownValue('x') }), ['unknown', /services of pve2/]],
 ]);
 
 testCheck('failed-units', [
-  ['no failed unit is fine', { snapshot: clusterState() }, 'nothing'],
+  ['no failed unit is fine', { cluster: clusterState() }, 'nothing'],
   [
     'failed units are a remark',
     clusterWithNodeFacts({ failedUnits: knownValue(['logrotate.service']) }),
@@ -579,7 +579,7 @@ testCheck('failed-units', [
 ]);
 
 testCheck('boot-facts', [
-  ['known facts are fine', { snapshot: clusterState() }, 'nothing'],
+  ['known facts are fine', { cluster: clusterState() }, 'nothing'],
   ['an unknown boot id stops the run', clusterWithNodeFacts({ bootId: unknownValue('x') }), ['unknown', /boot ID of pve2/]],
   ['unknown kernels stop the run', clusterWithNodeFacts({ kernel: unknownValue('x') }), ['unknown', /kernel pve2/]],
   [
@@ -592,7 +592,7 @@ testCheck('boot-facts', [
 testCheck('zfs', [
   [
     'without a word from a node its checks are silent: ssh has said it',
-    { snapshot: clusterState({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code: 'login', why: 'x' } }) }) },
+    { cluster: clusterState({ nodes: buildThreeNodes('pve2', {}, { host: { answered: false, code: 'login', why: 'x' } }) }) },
     'nothing',
   ],
   [
@@ -600,11 +600,7 @@ testCheck('zfs', [
     { ...clusterWithNodeFacts({ zfs: unknownValue('x') }), scope: { when: 'start', only: ['pve1'] } },
     'nothing',
   ],
-  [
-    'the healthy facts of the builder are healthy',
-    { snapshot: clusterState({ nodes: [node('pve1', { facts: hostFacts() })] }) },
-    'nothing',
-  ],
+  ['the healthy facts of the builder are healthy', { cluster: clusterState({ nodes: [node('pve1', { facts: hostFacts() })] }) }, 'nothing'],
 ]);
 
 const once = knownValue({ can: true, by: 'systemd-boot' } as const);
@@ -612,7 +608,7 @@ const cannot = knownValue({ can: false, why: '/boot/grub lies on /dev/mapper/pve
 testCheck('new-kernel', [
   [
     'without a new kernel there is nothing to say',
-    { snapshot: clusterState({ nodes: [node('pve1', { facts: { bootOnce: once } })] }) },
+    { cluster: clusterState({ nodes: [node('pve1', { facts: { bootOnce: once } })] }) },
     'nothing',
   ],
   [
@@ -669,11 +665,11 @@ testCheck('new-kernel', [
 const gc = { type: 'garbage_collection', id: 'tank', user: 'root@pam', startedAtS: 0 } as const;
 
 function inGuest(on: string, serverTasks: NonNullable<GuestFacts['serverTasks']>): CheckInput {
-  return { snapshot: clusterState({ nodes: buildThreeNodes(), guests: [guest(110, { name: 'pbs', node: on, serverTasks })] }) };
+  return { cluster: clusterState({ nodes: buildThreeNodes(), guests: [guest(110, { name: 'pbs', node: on, serverTasks })] }) };
 }
 
 testCheck('backup-server', [
-  ['a node without a backup server is fine', { snapshot: clusterState({ nodes: buildThreeNodes() }) }, 'nothing'],
+  ['a node without a backup server is fine', { cluster: clusterState({ nodes: buildThreeNodes() }) }, 'nothing'],
   ['one that works on nothing is fine', clusterWithNodeFacts({ serverTasks: knownValue([]) }), 'nothing'],
   [
     'one that works stops the run',
@@ -693,7 +689,7 @@ testCheck('backup-server', [
   [
     'on a node that stays up it is a warning',
     {
-      snapshot: clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')), serverTasks: knownValue([gc]) }) }),
+      cluster: clusterState({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')), serverTasks: knownValue([gc]) }) }),
     },
     ['warning', /will not be drained or rebooted/],
   ],
