@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import type { RunEvent } from '../src/model/run/event.ts';
+import { toStoredEvent } from '../src/model/stored-names.ts';
 import { buildSupportBundle } from '../src/report/bundle/bundle.ts';
 import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
@@ -121,7 +122,7 @@ export function buildJournalText(run: string, events: readonly RunEvent[]): stri
   let before = '';
   return [began, ...events]
     .map((event, seq) => {
-      const line = JSON.stringify({ v: 1, seq, at: 1_767_240_000_000 + seq * 1_000, before, event });
+      const line = JSON.stringify({ v: 1, seq, at: 1_767_240_000_000 + seq * 1_000, before, event: toStoredEvent(event) });
       before = createHash('sha256').update(line).digest('hex').slice(0, 32);
       return `${line}\n`;
     })

@@ -212,7 +212,7 @@ type EventListener = Parameters<AgentMain>[1]['onEvent'];
 function withoutLrmBlock(onEvent: EventListener, context: FaultContext | undefined): EventListener {
   return (event, text) => {
     for (const node of context?.world.nodes ?? []) node.files.delete(lrmDropInPath);
-    if (!('loan' in event && event.loan.kind === 'lrm-blocked')) onEvent(event, text);
+    if (!('change' in event && event.change.kind === 'lrm-blocked')) onEvent(event, text);
   };
 }
 

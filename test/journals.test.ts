@@ -19,7 +19,7 @@ test('has journals of finished runs, paused runs and runs interrupted in every l
   for (const kind of ['fetch', 'drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const) assert.ok(inFlight.has(kind), kind);
   const torn = fixtures.filter(({ text }) => !text.endsWith('\n'));
   assert.ok(torn.length > 0);
-  const temporaryChanges = new Set(fixtures.flatMap(({ state }) => state.loans.map(({ kind }) => kind)));
+  const temporaryChanges = new Set(fixtures.flatMap(({ state }) => state.temporaryChanges.map(({ kind }) => kind)));
   assert.deepEqual([...temporaryChanges].sort(), [
     'closed',
     'guard',
@@ -73,7 +73,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   ['with a line missing', (lines) => lines.filter((_line, at) => at !== 3), /line 4 does not follow the line before it/],
   ['with rubbish in the middle', (lines) => lines.map((line, at) => (at === 4 ? line.slice(0, 20) : line)), /line 5 is not JSON/],
 ];
-const [example] = unfinished.filter(({ state }) => state.loans.length > 0);
+const [example] = unfinished.filter(({ state }) => state.temporaryChanges.length > 0);
 for (const [what, damage, says] of damages)
   test(`rejects a journal ${what} before changing anything, and explains what to do`, async () => {
     assert.ok(example !== undefined);
@@ -83,7 +83,7 @@ for (const [what, damage, says] of damages)
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
     const explanation = explainError(catchParseError(example.run, text));
-    for (const temporaryChange of example.state.loans)
+    for (const temporaryChange of example.state.temporaryChanges)
       if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(temporaryChange)));
     assert.match(explanation.next, new RegExp(`runs/${example.run}`));
     assert.equal(explanation.exit, Exit.blocked);

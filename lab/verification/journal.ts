@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { pollUntil } from '../hosts/ssh.ts';
 import type { LabNode } from '../cluster/lab-cluster.ts';
 import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
+import { fromStoredEvent } from '../../src/model/stored-names.ts';
 
 export interface RunJournalLines {
   readonly run: string;
@@ -38,7 +39,10 @@ export async function readLatestJournalEntries(node: LabNode): Promise<readonly 
 }
 
 export function parseJournalLines(lines: readonly string[]): readonly JournalEntry[] {
-  return lines.map((line) => JSON.parse(line) as JournalEntry);
+  return lines.map((line) => {
+    const entry = JSON.parse(line) as JournalEntry;
+    return { ...entry, event: fromStoredEvent(entry.event) };
+  });
 }
 
 /**

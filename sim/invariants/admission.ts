@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
 import type { RunHistory } from './history.ts';
 
@@ -44,7 +45,8 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
     .split('\n')
     .filter((text) => text.includes('"type":"plan.made"') && text.endsWith('}'))
     .at(-1);
-  return line === undefined ? undefined : (JSON.parse(line) as { readonly event: { readonly plan: Plan } }).event.plan;
+  const event = line === undefined ? undefined : fromStoredEvent((JSON.parse(line) as { readonly event: unknown }).event);
+  return event?.type === 'plan.made' ? event.plan : undefined;
 }
 
 function summarizePlan({ tracks, machines = [] }: Plan, withPackages: boolean): unknown {

@@ -138,9 +138,9 @@ export function wasShutDownByOperator(facts: readonly WorldLogEntry[], node: str
 /** Returns whether the run has the node in HA maintenance at the event with this index. */
 export function isInMaintenance(journal: RunHistory['journal'], factIndex: number, node: string): boolean {
   const changes = journal.filter(
-    ({ at, event }) => at <= factIndex && 'loan' in event && event.loan.kind === 'ha-maintenance' && event.loan.node === node,
+    ({ at, event }) => at <= factIndex && 'change' in event && event.change.kind === 'ha-maintenance' && event.change.node === node,
   );
-  return changes.at(-1)?.event.type === 'loan.taken';
+  return changes.at(-1)?.event.type === 'change.made';
 }
 
 /** Returns a guest's tags, even if the guest has been deleted. */

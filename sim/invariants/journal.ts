@@ -5,6 +5,7 @@
 import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
 import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -41,7 +42,7 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
     .lastIndexOf(true);
   for (const { by, event } of journal.slice(Math.max(0, begins))) {
     if (by !== onDisk.by) continue;
-    const text = JSON.stringify(event);
+    const text = JSON.stringify(toStoredEvent(event));
     const found = onDisk.text.indexOf(text, from);
     if (found < 0) return `${event.type} was logged, but is missing from the journal on disk`;
     from = found + text.length;
@@ -87,7 +88,7 @@ const fileServer = 'smbd.service';
 export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
-  const open = listUnrevertedChanges(journal).find((loan) => !reported.some((line) => line.includes(loan)));
+  const open = listUnrevertedChanges(journal).find((change) => !reported.some((line) => line.includes(change)));
   if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
@@ -151,10 +152,10 @@ function wasStoppedByRun(
  */
 function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journal']): boolean {
   const last = journal
-    .flatMap(({ event }) => (event.type === 'loan.taken' || event.type === 'loan.returned' ? [event] : []))
-    .filter(({ loan }) => 'vmid' in loan && loan.vmid === vmid)
+    .flatMap(({ event }) => (event.type === 'change.made' || event.type === 'change.reverted' ? [event] : []))
+    .filter(({ change }) => 'vmid' in change && change.vmid === vmid)
     .at(-1);
-  return last?.type === 'loan.taken' && 'askedAtMs' in last.loan;
+  return last?.type === 'change.made' && 'askedAtMs' in last.change;
 }
 
 /**
@@ -164,12 +165,12 @@ function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journ
 function isKeptStoppedAndReported({ vmid }: SimGuest, journal: RunHistory['journal']): boolean {
   const open = new Map<number, Extract<TemporaryChange, { kind: 'guest-stopped' }>>();
   for (const { event } of journal) {
-    if (!('loan' in event && 'vmid' in event.loan)) continue;
-    if (event.type === 'loan.taken' && event.loan.kind === 'guest-stopped') open.set(event.loan.vmid, event.loan);
-    else open.delete(event.loan.vmid);
+    if (!('change' in event && 'vmid' in event.change)) continue;
+    if (event.type === 'change.made' && event.change.kind === 'guest-stopped') open.set(event.change.vmid, event.change);
+    else open.delete(event.change.vmid);
   }
   const own = open.get(vmid);
-  const server = [...open.values()].find(({ title }) => title === own?.sake);
+  const server = [...open.values()].find(({ title }) => title === own?.onBehalfOf);
   return (own?.rollbackTo ?? server?.rollbackTo ?? server?.askedAtMs) !== undefined;
 }
 
@@ -192,9 +193,9 @@ function isReportedAsUnstartable({ vmid }: SimGuest, { tasks }: World, journal: 
   const openKinds = new Set<TemporaryChange['kind']>();
   for (const { event } of journal) {
     if (event.type === 'run.finished' && event.after?.elsewhere.some((guest) => guest.vmid === vmid && guest.stopped) === true) return true;
-    if (!('loan' in event && 'vmid' in event.loan && event.loan.vmid === vmid)) continue;
-    if (event.type === 'loan.taken') openKinds.add(event.loan.kind);
-    else openKinds.delete(event.loan.kind);
+    if (!('change' in event && 'vmid' in event.change && event.change.vmid === vmid)) continue;
+    if (event.type === 'change.made') openKinds.add(event.change.kind);
+    else openKinds.delete(event.change.kind);
   }
   return [...openKinds].some((kind) => kind !== 'guest-moved');
 }
@@ -222,17 +223,17 @@ function listReportedLeftovers(journal: RunHistory['journal']): string[] {
   });
 }
 
-function getReportedName(loan: TemporaryChange): string {
-  if (loan.kind === 'hook') return `hook ${loan.call.hook} after ${loan.call.subject.title}`;
-  return 'title' in loan ? loan.title : loan.kind === 'closed' ? loan.text : getTemporaryChangeId(loan);
+function getReportedName(change: TemporaryChange): string {
+  if (change.kind === 'hook') return `hook ${change.call.hook} after ${change.call.subject.title}`;
+  return 'title' in change ? change.title : change.kind === 'closed' ? change.text : getTemporaryChangeId(change);
 }
 
 /** Returns the temporary changes that the journal never reverted: guests by title and settings by ID. */
 function listUnrevertedChanges(journal: RunHistory['journal']): string[] {
   const open = new Map<string, string>();
   for (const { event } of journal) {
-    if (event.type === 'loan.taken') open.set(getTemporaryChangeId(event.loan), getReportedName(event.loan));
-    if (event.type === 'loan.returned') open.delete(getTemporaryChangeId(event.loan));
+    if (event.type === 'change.made') open.set(getTemporaryChangeId(event.change), getReportedName(event.change));
+    if (event.type === 'change.reverted') open.delete(getTemporaryChangeId(event.change));
   }
   return [...open.values()];
 }

@@ -235,10 +235,10 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
     ran.get(event.node)?.add(event.kernel);
   }
   for (const { at, event } of journal) {
-    if (event.type !== 'loan.returned' || event.loan.kind !== 'kernel-trial') continue;
-    const { node } = event.loan;
+    if (event.type !== 'change.reverted' || event.change.kind !== 'kernel-trial') continue;
+    const { node } = event.change;
     const taken = journal
-      .filter((entry) => entry.at <= at && entry.event.type === 'loan.taken' && entry.event.loan.kind === 'kernel-trial')
+      .filter((entry) => entry.at <= at && entry.event.type === 'change.made' && entry.event.change.kind === 'kernel-trial')
       .at(-1);
     const away = facts.some(
       (fact) => fact.index >= (taken?.at ?? 0) && fact.index < at && fact.event.type === 'node.up' && fact.event.node === node,
@@ -255,8 +255,8 @@ function findOpenKernelTrial(journal: RunHistory['journal'], node: string, index
   let isSet = false;
   for (const { at, event } of journal) {
     if (at > index) break;
-    if (event.type === 'loan.taken' && event.loan.kind === 'kernel-trial' && event.loan.node === node) before = event.loan.before;
-    if (event.type === 'loan.returned' && event.loan.kind === 'kernel-trial' && event.loan.node === node) before = undefined;
+    if (event.type === 'change.made' && event.change.kind === 'kernel-trial' && event.change.node === node) before = event.change.before;
+    if (event.type === 'change.reverted' && event.change.kind === 'kernel-trial' && event.change.node === node) before = undefined;
     if (event.type === 'step.done' && event.step === `pve/${node}/try-kernel`) isSet = true;
     // The new kernel has passed its trial once the node has rejoined.
     if (event.type === 'step.done' && event.step === `pve/${node}/rejoin`) isSet = false;

@@ -54,9 +54,9 @@ export function explainError(error: unknown): ErrorExplanation {
       what: `the journal of run ${error.run} cannot be read`,
       seen: error.detail,
       next: [
-        ...(error.before?.loans ?? []).map(
-          (loan) =>
-            `${describeTemporaryChange(loan)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(loan)}`,
+        ...(error.before?.temporaryChanges ?? []).map(
+          (change) =>
+            `${describeTemporaryChange(change)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(change)}`,
         ),
         `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
       ].join('; '),

@@ -229,7 +229,7 @@ export interface CliActions {
    *
    * @returns `idle` if the service is not active, and `cancelled` if the run is already being cancelled.
    */
-  sendControlRequest(wish: ControlRequest): Promise<'told' | 'idle' | 'cancelled'>;
+  sendControlRequest(wish: ControlRequest): Promise<'delivered' | 'idle' | 'cancelled'>;
   /**
    * Writes the hold file of a node, or of the whole cluster if `node` is undefined.
    *

@@ -25,7 +25,7 @@ export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
     case 'needs-operator':
       return Exit.paused;
     case 'abandoned':
-      return outcome.state.loans.length === 0 ? Exit.ok : Exit.paused;
+      return outcome.state.temporaryChanges.length === 0 ? Exit.ok : Exit.paused;
     case 'busy':
       return Exit.busy;
     default:

@@ -74,7 +74,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
       // The reason for a pause has already been logged as an error, so the summary is only informational.
       return { level: 'info', text: formatRunSummary(outcome.state) };
     case 'abandoned':
-      return { level: outcome.state.loans.length === 0 ? 'info' : 'err', text: formatRunSummary(outcome.state) };
+      return { level: outcome.state.temporaryChanges.length === 0 ? 'info' : 'err', text: formatRunSummary(outcome.state) };
     case 'leaving':
       return { level: 'info', text: `${outcome.state.node} is rebooting; the run continues when it is back` };
     case 'nothing-to-do':

@@ -2,6 +2,7 @@
 import { configSchema, type Config } from '../config/schema.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
+import { commandOutputLayout, toStored, type CoveredBy } from '../model/stored-names.ts';
 import type { TextOutputOptions } from '../report/plan/findings.ts';
 import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
@@ -86,8 +87,9 @@ export class CliSession {
     return /^y(es)?$/i.test((answer ?? '').trim());
   }
 
-  printJson(value: unknown): void {
-    this.environment.out.write(`${escapeControlCharacters(JSON.stringify(value, null, 2))}\n`);
+  printJson<T extends object>(value: CoveredBy<T, typeof commandOutputLayout>): void {
+    const stored = toStored<T, typeof commandOutputLayout>(value, commandOutputLayout);
+    this.environment.out.write(`${escapeControlCharacters(JSON.stringify(stored, null, 2))}\n`);
   }
 
   print(text: string): void {

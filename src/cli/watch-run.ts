@@ -97,7 +97,7 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
   const isRebootingLocally = state.phase === 'running' && isLocalNodeRebooting(state);
   if (json) session.printJson(buildRunStatusJson(state));
   else if (!isRebootingLocally) session.print(`\n${formatRunStatus(state, state.lastAtMs, session.textOptions())}`);
-  if (state.phase === 'paused' || (state.phase === 'abandoned' && state.loans.length > 0)) return Exit.paused;
+  if (state.phase === 'paused' || (state.phase === 'abandoned' && state.temporaryChanges.length > 0)) return Exit.paused;
   if (state.refused !== undefined) {
     session.printNotice(`proxroll: the run was refused: ${state.refused}; for the next steps, run: proxroll status`);
     return Exit.blocked;

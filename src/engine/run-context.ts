@@ -50,7 +50,7 @@ const maxPrefetchAgeMs = 5000;
 const confirmingEvents: readonly RunEvent['type'][] = [
   'guests.probed',
   'guest.arrived',
-  'loan.returned',
+  'change.reverted',
   'step.done',
   'node.done',
   'ceph.done',

@@ -224,7 +224,7 @@ export interface NodePatchStage {
 export interface PreflightCheckScope {
   readonly run?: string;
   /** The run's own temporary changes, which the checks must not report as problems. */
-  readonly loans?: readonly TemporaryChange[];
+  readonly temporaryChanges?: readonly TemporaryChange[];
   readonly only: readonly string[];
   /** The ids of the findings that are accepted for this run. They are reported as warnings. */
   readonly accepted?: readonly string[];

@@ -17,7 +17,7 @@ export function addDrainToRow(row: InventoryRow, run: RunState | undefined): Inv
   const explain = (cause: string) => (row.readError === undefined ? {} : { readError: `${cause}; ${row.readError}` });
   if (row.kind === 'node')
     return row.name === drained.node ? { ...row, drainedSinceMs: drained.sinceMs, ...explain('it is under maintenance') } : row;
-  const wasShutDown = run.loans.some(
+  const wasShutDown = run.temporaryChanges.some(
     (change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped') && change.vmid === row.vmid,
   );
   return wasShutDown ? { ...row, ...explain(`it was shut down for the maintenance of ${drained.node}`) } : row;

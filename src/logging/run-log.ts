@@ -125,12 +125,12 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return warning(`${event.step}: trying again (${event.detail})`);
     case 'step.done':
       return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetailInParentheses(event.detail)}`);
-    case 'loan.taken':
-      return info(`temporary: ${getTemporaryChangeLabel(event.loan)}`);
-    case 'loan.returned':
-      if (event.staysOn !== undefined && 'title' in event.loan)
-        return info(`${event.loan.title}: stays on ${event.staysOn}${formatDetailInParentheses(event.detail)}`);
-      return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetailInParentheses(event.detail)}`);
+    case 'change.made':
+      return info(`temporary: ${getTemporaryChangeLabel(event.change)}`);
+    case 'change.reverted':
+      if (event.staysOn !== undefined && 'title' in event.change)
+        return info(`${event.change.title}: stays on ${event.staysOn}${formatDetailInParentheses(event.detail)}`);
+      return info(`undone: ${getTemporaryChangeLabel(event.change)}${formatDetailInParentheses(event.detail)}`);
     case 'hook.started':
       return info(`${formatHookTitle(event)}: started${event.outcome === undefined ? '' : ` (outcome: ${event.outcome})`}`);
     case 'hook.ended':
@@ -152,7 +152,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return event.left.length === 0 ? info(text) : warning(text);
     }
     case 'node.done': {
-      const away = state.loans.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
+      const away = state.temporaryChanges.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
       const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
@@ -173,8 +173,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       // logged.
       const needsAttention =
         event.unhealthy !== undefined ||
-        state.loans.length > 0 ||
-        (event.after !== undefined && listPostRunGuestProblems(event.after, state.loans).length > 0);
+        state.temporaryChanges.length > 0 ||
+        (event.after !== undefined && listPostRunGuestProblems(event.after, state.temporaryChanges).length > 0);
       return needsAttention ? warning(text) : info(text);
     }
     case 'run.abandoned': {
@@ -250,7 +250,7 @@ export function formatStepProgress(state: RunState): string {
   return [
     state.plan === undefined ? 'no plan yet' : `${done} of ${pluralize(total, 'step')} done`,
     ...(inFlight === 0 ? [] : [`${inFlight} under way`]),
-    ...(state.loans.length === 0 ? [] : [`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`]),
+    ...(state.temporaryChanges.length === 0 ? [] : [`temporary: ${state.temporaryChanges.map(getTemporaryChangeLabel).join(', ')}`]),
   ].join(', ');
 }
 

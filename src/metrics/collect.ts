@@ -226,9 +226,9 @@ export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetri
     movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryByVmid.get(vmid) ?? 0), 0),
     guestsInterrupted: new Set([...interrupted.map(({ vmid }) => vmid), ...restarted]).size,
     ...(result === 'running' ? { apt: buildAptMetrics(state) } : {}),
-    loans: state.loans.map((change) => ({
+    temporaryChanges: state.temporaryChanges.map((change) => ({
       kind: change.kind,
-      takenAtMs: state.loanedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs,
+      takenAtMs: state.changedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs,
     })),
   };
 }

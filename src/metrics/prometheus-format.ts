@@ -65,9 +65,9 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   gauge(
     'loans_outstanding',
     'Temporary changes that proxroll has not undone yet.',
-    temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((change) => change.kind === kind).length ?? 0, { kind }]),
+    temporaryChangeKinds.map((kind) => [lastRun?.temporaryChanges.filter((change) => change.kind === kind).length ?? 0, { kind }]),
   );
-  const oldestChangeMs = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
+  const oldestChangeMs = findOldest(lastRun?.temporaryChanges.map(({ takenAtMs }) => takenAtMs));
   single(
     'loan_oldest_timestamp_seconds',
     'When proxroll made the oldest temporary change that it has not undone yet.',

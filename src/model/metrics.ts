@@ -69,7 +69,7 @@ export interface RunMetrics {
   /** The total memory of migrated guests. A guest that moved twice counts twice. */
   readonly movedBytes: number;
   readonly guestsInterrupted: number;
-  readonly loans: readonly { readonly kind: TemporaryChange['kind']; readonly takenAtMs: number }[];
+  readonly temporaryChanges: readonly { readonly kind: TemporaryChange['kind']; readonly takenAtMs: number }[];
   readonly apt?: readonly AptProgressMetrics[];
 }
 

@@ -68,7 +68,7 @@ export function summarizeMachineResultNotificationFacts(state: RunState): readon
 }
 
 export function listTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
-  return state.loans.map((change) => {
+  return state.temporaryChanges.map((change) => {
     const { what, byHand } = getTemporaryChangeStatus(change, state);
     return ['temporary change', `${what}; by hand: ${byHand}`];
   });
@@ -79,9 +79,12 @@ const maxListedGuests = 3;
 
 /** Lists the temporary changes. If many guests are affected, they share one line that refers to `proxroll loans`. */
 export function summarizeTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
-  const titles = state.loans.flatMap((change) => ('vmid' in change ? [change.title] : []));
+  const titles = state.temporaryChanges.flatMap((change) => ('vmid' in change ? [change.title] : []));
   if (titles.length <= maxListedGuests) return listTemporaryChangeNotificationFacts(state);
-  const others = listTemporaryChangeNotificationFacts({ ...state, loans: state.loans.filter((change) => !('vmid' in change)) });
+  const others = listTemporaryChangeNotificationFacts({
+    ...state,
+    temporaryChanges: state.temporaryChanges.filter((change) => !('vmid' in change)),
+  });
   return [
     ...others,
     [

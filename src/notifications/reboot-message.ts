@@ -97,8 +97,8 @@ interface AffectedGuest {
 
 /** Lists the guests that left the node, were moved to free capacity, were stopped for the reboot, or go down with the node. */
 function listAffectedGuests(state: RunState, node: string): readonly AffectedGuest[] {
-  const changes = state.loans.flatMap((change): readonly (AffectedGuest & { readonly vmid: number })[] => {
-    if (!('vmid' in change) || (change.home !== node && !('sake' in change && change.sake === node))) return [];
+  const changes = state.temporaryChanges.flatMap((change): readonly (AffectedGuest & { readonly vmid: number })[] => {
+    if (!('vmid' in change) || (change.home !== node && !('onBehalfOf' in change && change.onBehalfOf === node))) return [];
     const on = change.kind === 'guest-moved' ? { on: change.to } : {};
     return [{ vmid: change.vmid, title: change.title, ...on, text: getTemporaryChangeStatus(change, state).what }];
   });

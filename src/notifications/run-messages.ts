@@ -138,8 +138,8 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'step.done':
     case 'hook.started':
     case 'hook.ended':
-    case 'loan.taken':
-    case 'loan.returned':
+    case 'change.made':
+    case 'change.reverted':
     case 'guest.leaving':
     case 'guest.arrived':
     case 'guest.stays':
@@ -233,7 +233,7 @@ export function buildRunFailedNotification(
 
 /** Builds the alert that a peer node sends if the node running proxroll does not come back. It is prepared before that node reboots. */
 export function buildNodeDownNotification(state: RunState, peer: string, waitedMs: number): NotificationMessage {
-  const changes = state.loans.filter(({ kind }) => kind !== 'guard' && kind !== 'hook');
+  const changes = state.temporaryChanges.filter(({ kind }) => kind !== 'guard' && kind !== 'hook');
   return {
     ...getNotificationRunFields(state, state.lastAtMs),
     host: peer,

@@ -198,7 +198,7 @@ function describeGuest({ vmid, title, node: home, isStopped }: LayoutGuest, node
   const { state } = facts;
   const move = facts.lastMoves.get(vmid);
   if (move?.end === 'under-way') return describeMove(move);
-  const change = state.loans.find((other) => 'vmid' in other && other.vmid === vmid);
+  const change = state.temporaryChanges.find((other) => 'vmid' in other && other.vmid === vmid);
   if (change !== undefined && move !== undefined && leavesGuestDown(move)) return { state: 'down', activity: 'shut down' };
   const patchStep = facts.patchSteps.get(vmid);
   if (patchStep !== undefined)

@@ -243,7 +243,7 @@ const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: 
   ['cancel --no-follow', { cancel: () => Promise.resolve('accepted') }, 0, { cancelling: true }],
   ['abandon', { ...stored(undefined), cancel: () => Promise.resolve('nothing') }, 0, { phase: 'none' }],
   ['abandon', stored(running, true), 5, { outcome: 'busy', holder: 'proxroll.service' }],
-  ['pause', { sendControlRequest: () => Promise.resolve('told') }, 0, { wish: 'pause', told: true }],
+  ['pause', { sendControlRequest: () => Promise.resolve('delivered') }, 0, { wish: 'pause', told: true }],
   ['stop', { ...stored(finished), sendControlRequest: () => Promise.resolve('idle') }, 0, { wish: 'stop', told: false, phase: 'none' }],
   [
     'stop',
@@ -267,7 +267,7 @@ for (const [argv, actions, exit, json] of silentBefore)
 
 test('pauses a run even when the configuration is invalid', async () => {
   const { exit, out } = await runFakeCli(['pause'], {
-    actions: { sendControlRequest: () => Promise.resolve('told') },
+    actions: { sendControlRequest: () => Promise.resolve('delivered') },
     environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
   });
   assert.deepEqual([exit, out], [0, 'The run pauses after the current step. Continue later with: proxroll resume\n']);
@@ -812,7 +812,7 @@ test('pause and stop signal the active run, and report when there is none', asyn
   const reported: string[] = [];
   const recordControlRequest = (action: string) => {
     reported.push(action);
-    return Promise.resolve('told' as const);
+    return Promise.resolve('delivered' as const);
   };
   assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
   assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: recordControlRequest } })).exit, 0);
@@ -861,7 +861,7 @@ test('reports what runs left on the local node even when Proxmox VE does not res
   });
   const actions = {
     ...stored(paused),
-    sendControlRequest: () => Promise.resolve('told' as const),
+    sendControlRequest: () => Promise.resolve('delivered' as const),
     readRun: () => Promise.resolve({ state: paused, entries: toJournalEntries(untilPaused) }),
     readEarlierRuns: () => Promise.resolve([]),
     flushListeners: () => Promise.resolve(),

@@ -125,11 +125,11 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
       'pve/pve1/upgrade: done (12 packages)',
     ],
   ],
-  'loan.taken': [[{ type: 'loan.taken', loan: moved }, 'info', 'temporary: vm 101 (db) away from pve2']],
-  'loan.returned': [
-    [{ type: 'loan.returned', loan: { kind: 'noout', node: 'pve2' } }, 'info', 'undone: pve2 noout'],
+  'change.made': [[{ type: 'change.made', change: moved }, 'info', 'temporary: vm 101 (db) away from pve2']],
+  'change.reverted': [
+    [{ type: 'change.reverted', change: { kind: 'noout', node: 'pve2' } }, 'info', 'undone: pve2 noout'],
     [
-      { type: 'loan.returned', loan: moved, detail: 'somebody moved it home' },
+      { type: 'change.reverted', change: moved, detail: 'somebody moved it home' },
       'info',
       'undone: vm 101 (db) away from pve2 (somebody moved it home)',
     ],

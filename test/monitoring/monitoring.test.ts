@@ -43,7 +43,7 @@ const figures: ClusterMetrics = {
     drained: { node: 'pve2', sinceMs: 1_763_782_000_000 },
     movedBytes: 24 * 1024 ** 3,
     guestsInterrupted: 1,
-    loans: [{ kind: 'noout', takenAtMs: 1_763_781_000_000 }],
+    temporaryChanges: [{ kind: 'noout', takenAtMs: 1_763_781_000_000 }],
     apt: [{ stage: 'pve', machine: 'pve2', action: 'unpacking', name: 'libc6', count: 34, of: 112, sinceMs: 1_763_783_000_000 }],
   },
   nodes: ['pve1', 'pve2', 'pve3'].map((node) => ({
@@ -177,7 +177,7 @@ test('raises an alert for a single temporary change of any kind', { skip: missin
       result: 'finished',
       movedBytes: 0,
       guestsInterrupted: 0,
-      loans: [{ kind, takenAtMs: 0 }],
+      temporaryChanges: [{ kind, takenAtMs: 0 }],
     } as const;
     const text = await formatPrometheusMetrics({
       version: '0.1.0',

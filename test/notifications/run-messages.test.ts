@@ -72,12 +72,12 @@ const beforeReboot = (guests = 0): readonly TimedEvent[] =>
       const title = `vm ${1000 + index} (a-guest-with-a-long-name-${index})`;
       return [
         seconds,
-        { type: 'loan.taken', loan: { kind: 'guest-moved', vmid: 1000 + index, guest: 'qemu', title, home: 'pve2', to: 'pve3' } },
+        { type: 'change.made', change: { kind: 'guest-moved', vmid: 1000 + index, guest: 'qemu', title, home: 'pve2', to: 'pve3' } },
       ];
     });
     const stopped: TimedEvent = [
       seconds,
-      { type: 'loan.taken', loan: { kind: 'guest-stopped', vmid: 108, guest: 'qemu', title: 'vm 108 (license)', home: 'pve2' } },
+      { type: 'change.made', change: { kind: 'guest-stopped', vmid: 108, guest: 'qemu', title: 'vm 108 (license)', home: 'pve2' } },
     ];
     return [...away, stopped, [seconds, { ...event, remembered: condition }]];
   });

@@ -288,12 +288,12 @@ test('status as JSON has the same facts and survives serialisation', () => {
 test('lists guests that were down with their downtime, or counts them when there are many', () => {
   const stops = (vmid: number, seconds: number): readonly TimedEvent[] => {
     const guest = { vmid, title: `vm ${vmid}` };
-    const loan = { kind: 'guest-stopped', guest: 'qemu', home: 'pve2', ...guest } as const;
+    const change = { kind: 'guest-stopped', guest: 'qemu', home: 'pve2', ...guest } as const;
     return [
-      [10, { type: 'loan.taken', loan }],
+      [10, { type: 'change.made', change }],
       [10, { type: 'guest.leaving', kind: 'qemu', from: 'pve2', to: 'pve2', how: 'shutdown', ...guest }],
       [12, { type: 'guest.arrived', on: 'pve2', tookMs: 2000, ...guest }],
-      [10 + seconds, { type: 'loan.returned', loan }],
+      [10 + seconds, { type: 'change.reverted', change }],
     ];
   };
   const down = (...reported: readonly TimedEvent[]) => formatGuestDowntimes(toRunState([began, ...reported]));

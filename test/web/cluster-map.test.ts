@@ -25,8 +25,8 @@ const leave = (how: GuestOperation, to = 'pve3', kind: 'qemu' | 'lxc' = 'qemu'):
 });
 const arrive = (on: string): RunEvent => ({ type: 'guest.arrived', ...guest, on, tookMs: 1 });
 const change = (kind: 'guest-stopped' | 'guest-left'): RunEvent => ({
-  type: 'loan.taken',
-  loan: { kind, ...guest, guest: 'qemu', home: 'pve2' },
+  type: 'change.made',
+  change: { kind, ...guest, guest: 'qemu', home: 'pve2' },
 });
 const start = (kind: 'drain' | 'reboot' | 'return'): readonly RunEvent[] => [
   { type: 'steps.planned', wave: 'before:pve2', steps: [step('pve2', kind)] },
@@ -89,10 +89,10 @@ test('reads no layout from a damaged snapshot', () => {
 });
 
 test('does not show a node as down after its reboot was called off', () => {
-  const loan = { kind: 'osds-stopped', node: 'pve2', osds: [2], bootId: 'b2' } as const;
-  const stopped: readonly RunEvent[] = [...start('reboot'), { type: 'loan.taken', loan }];
+  const change = { kind: 'osds-stopped', node: 'pve2', osds: [2], bootId: 'b2' } as const;
+  const stopped: readonly RunEvent[] = [...start('reboot'), { type: 'change.made', change }];
   const listRebootingNodes = (events: readonly RunEvent[]) =>
     buildClusterMap(toRunState([began, ...events.map((event): TimedEvent => [10, event])]), layout).rebootingNodes;
   assert.deepEqual(listRebootingNodes(stopped), ['pve2']);
-  assert.deepEqual(listRebootingNodes([...stopped, { type: 'loan.returned', loan, rebootCalledOff: true }]), []);
+  assert.deepEqual(listRebootingNodes([...stopped, { type: 'change.reverted', change, rebootCalledOff: true }]), []);
 });

@@ -8,6 +8,7 @@ import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { startWebServer } from '../../src/adapters/network/web-server.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
+import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
 import type { WebUiResponse, WebUiRequest } from '../../src/web/http-messages.ts';
 import type { WebUiRootOnlyData, WebUiActionResult, WebUiActionRequest } from '../../src/web/page-actions.ts';
@@ -153,7 +154,7 @@ export async function writeRun(store: StateStore, entries: readonly JournalEntry
   let before = '';
   let text = '';
   for (const { v, seq, at, event } of entries) {
-    const line = JSON.stringify({ v, seq, at, before, event });
+    const line = JSON.stringify({ v, seq, at, before, event: toStoredEvent(event) });
     text += `${line}\n`;
     before = createHash('sha256').update(line).digest('hex').slice(0, 32);
   }

@@ -20,7 +20,7 @@ export async function checkReleaseUpgrade(
   const runtime = toReadOnlyRuntime(fullRuntime);
   const state = unfinished?.state;
   const drained = state && findDrainedNode(state);
-  const drain = drained && { run: state.run, node: drained.node, changes: state.loans };
+  const drain = drained && { run: state.run, node: drained.node, changes: state.temporaryChanges };
   const cluster = await discoverCluster(runtime);
   return assessReleaseUpgrade({
     cluster,

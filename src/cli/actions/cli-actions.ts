@@ -168,7 +168,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     readControlRequest: () => readPendingPauseOrCancel(store),
     sendControlRequest: async (request) => {
       if (!(await runQuery(localShell, proxrollServiceStateQuery)).active) return 'idle';
-      return (await sendControlRequest(store, request, caller)) ? 'told' : 'cancelled';
+      return (await sendControlRequest(store, request, caller)) ? 'delivered' : 'cancelled';
     },
     guests: async (vmids) => {
       const readOnly = toReadOnlyRuntime(runtime);

@@ -125,7 +125,7 @@ async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
 async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
-  if (response === 'told') return { said: 'The run will pause once the current node is finished' };
+  if (response === 'delivered') return { said: 'The run will pause once the current node is finished' };
   if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for it to end');
   throw new CommandRefusedError('the run cannot be paused, because it is already paused or was interrupted', '', 'resume or cancel it');
 }

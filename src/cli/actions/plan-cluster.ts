@@ -94,7 +94,7 @@ export async function buildPreflightCheckScope(runtime: Runtime, only: readonly 
     when: 'start' as const,
     only,
     accepted: [...(runtime.previewAcceptedIds ?? []), ...listAcceptedIds(unfinished ?? {})],
-    ...(unfinished === undefined || isRunOver(unfinished) ? {} : { run: unfinished.run, loans: unfinished.loans }),
+    ...(unfinished === undefined || isRunOver(unfinished) ? {} : { run: unfinished.run, temporaryChanges: unfinished.temporaryChanges }),
   };
 }
 

@@ -5,6 +5,7 @@ import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
 import { formatFullRunLog } from '../../logging/run-log.ts';
+import { toStoredEntry } from '../../model/stored-names.ts';
 
 export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
@@ -77,6 +78,6 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
 
 async function showRun(session: CliSession, run: string, json: boolean): Promise<void> {
   const { entries } = await (await session.connectForRecords()).readRun(run);
-  if (json) session.printJson(entries.map(({ clock, ...entry }) => entry));
+  if (json) session.printJson(entries.map(({ clock, ...entry }) => toStoredEntry(entry)));
   else session.print(formatFullRunLog(entries, session.globals.debug));
 }

@@ -14,7 +14,7 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
       const lostDrain = await reportLostDrain(session, actions);
       const state = await findCurrentOrLatestRun(actions);
       if (json) session.printJson(state === undefined ? [] : buildTemporaryChangesJson(state));
-      else if (state !== undefined && state.loans.length > 0)
+      else if (state !== undefined && state.temporaryChanges.length > 0)
         session.print(formatTemporaryChanges(state, session.textOptions().width).join('\n').trimStart());
       else if (lostDrain === undefined) session.print('No temporary changes are in place.');
     });

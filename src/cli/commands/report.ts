@@ -5,6 +5,7 @@ import { buildRunReport, type RunReport } from '../../report/run-report/run-repo
 import { writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
+import { runReportLayout, toStored } from '../../model/stored-names.ts';
 
 interface ReportOptions {
   readonly json?: true;
@@ -48,7 +49,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
       }
 
       function render(report: RunReport): string {
-        if (json) return `${JSON.stringify(report, null, 2)}\n`;
+        if (json) return `${JSON.stringify(toStored(report, runReportLayout), null, 2)}\n`;
         if (html) return renderHtmlReport(report);
         return formatRunReport(report, output === undefined ? session.textOptions() : { width: 110, colour: false });
       }

@@ -37,8 +37,9 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
   const actions = await session.connectForControl();
   const answer = await actions.sendControlRequest(request);
   if (answer !== 'idle') {
-    if (json) session.printJson({ wish: request, told: answer === 'told' });
-    else session.print(answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it with: proxroll status --follow');
+    if (json) session.printJson({ wish: request, told: answer === 'delivered' });
+    else
+      session.print(answer === 'delivered' ? confirmation : 'The run is already being cancelled. Watch it with: proxroll status --follow');
     return;
   }
   const state = await findNewestUnfinishedRun(actions);

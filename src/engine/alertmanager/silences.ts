@@ -50,9 +50,9 @@ export async function beginSilences(machine: DisruptedMachine, context: RunConte
   const silences = buildSilences(settings.silences, machine, listAddresses(machine, context), context.state().run);
   if (silences.length === 0) return;
   const { title: subject, turn } = machine;
-  const loan: SilenceChange = { kind: 'silence', node: context.hosts.own, subject, turn, server: settings.server, silences };
-  const isNew = !listSilenceChanges(context).some((change) => getTemporaryChangeId(change) === getTemporaryChangeId(loan));
-  if (isNew) await context.record({ type: 'loan.taken', loan });
+  const temporaryChange: SilenceChange = { kind: 'silence', node: context.hosts.own, subject, turn, server: settings.server, silences };
+  const isNew = !listSilenceChanges(context).some((change) => getTemporaryChangeId(change) === getTemporaryChangeId(temporaryChange));
+  if (isNew) await context.record({ type: 'change.made', change: temporaryChange });
   if (isNew || getState(context).leaseMs !== getLeaseMs(context)) await reconcileOrWarn(unsilencedWarning, context);
 }
 
@@ -73,9 +73,9 @@ export async function endSilences(getOutcome: (turn: string) => DisruptionOutcom
   const { ending } = getState(context);
   for (const change of changes) ending.add(getTemporaryChangeId(change));
   const isEnded = await reconcileOrWarn(leftoverWarning, context);
-  for (const loan of changes) {
-    await context.record({ type: 'loan.returned', loan, ...omitUndefined({ detail: isEnded ? undefined : 'left to expire' }) });
-    ending.delete(getTemporaryChangeId(loan));
+  for (const change of changes) {
+    await context.record({ type: 'change.reverted', change, ...omitUndefined({ detail: isEnded ? undefined : 'left to expire' }) });
+    ending.delete(getTemporaryChangeId(change));
   }
 }
 
@@ -98,7 +98,7 @@ function getState({ perRun }: RunContext): SilenceState {
 }
 
 export function listSilenceChanges(context: RunContext): readonly SilenceChange[] {
-  return context.state().loans.filter((change) => change.kind === 'silence');
+  return context.state().temporaryChanges.filter((change) => change.kind === 'silence');
 }
 
 function listOpenWarnings(context: RunContext) {
@@ -132,7 +132,7 @@ async function waitForAlertsToResolve(changes: readonly SilenceChange[], context
     try {
       const client = connectToAlertmanager(context.runtime);
       const [alerts, existing] = [await client.listAlerts(), await client.listUnexpiredSilences()];
-      const getSinceMs = (change: SilenceChange) => context.state().loanedAtMs[getTemporaryChangeId(change)] ?? 0;
+      const getSinceMs = (change: SilenceChange) => context.state().changedAtMs[getTemporaryChangeId(change)] ?? 0;
       return changes.some((change) => hidesDisruptionAlert(change.silences, getSinceMs(change), existing, alerts));
     } catch (error) {
       // An Alertmanager error is not reported here. The caller tries to end the silences next, and warns if that fails too.

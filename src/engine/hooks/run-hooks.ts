@@ -61,7 +61,7 @@ export async function runBeforeHooks(subject: HookSubject, context: RunContext, 
     if (isDue) await assertProgramTrusted(before, context);
     if (isNewAfter) {
       await assertProgramTrusted(after, context);
-      await context.record({ type: 'loan.taken', loan: toTemporaryChange(after, context) });
+      await context.record({ type: 'change.made', change: toTemporaryChange(after, context) });
     }
     if (!isDue) continue;
     await runUntilVerdict(before, mayRetry ? minutesToMs(settings.retry_minutes) : 0, context);
@@ -153,8 +153,8 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
   // The current settings take precedence, because the administrator may have corrected the command while the run was paused.
   const settings = Object.hasOwn(hooks, hook) && hooks[hook]?.after !== undefined ? hooks[hook] : undefined;
   const call = { ...journaled, ...(settings === undefined ? {} : buildCall(hook, 'after', subject, settings)) };
-  const loan = toTemporaryChange(call, context);
-  if (!isJournaled(call, context)) await context.record({ type: 'loan.taken', loan });
+  const change = toTemporaryChange(call, context);
+  if (!isJournaled(call, context)) await context.record({ type: 'change.made', change });
   try {
     await assertProgramTrusted(call, context);
     await runUntilVerdict(call, mayRetry ? minutesToMs(settings?.retry_minutes ?? 0) : 0, context);
@@ -164,9 +164,9 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
     if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
     const { what, seen } = toPauseReason(error.draft, '');
     await context.record({ type: 'warned', subject: subject.title, what: `${what} (${seen})`, next: 'undo what the hook did by hand' });
-    return context.record({ type: 'loan.returned', loan, detail: 'given up, because the hook is no longer configured' });
+    return context.record({ type: 'change.reverted', change, detail: 'given up, because the hook is no longer configured' });
   }
-  await context.record({ type: 'loan.returned', loan });
+  await context.record({ type: 'change.reverted', change });
 }
 
 /**
@@ -174,8 +174,8 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
  * `paused` and must run again with the final outcome.
  */
 function listDueAfterCalls(context: RunContext): HookCall[] {
-  const { loans, hooks } = context.state();
-  const journaled = loans.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
+  const { temporaryChanges, hooks } = context.state();
+  const journaled = temporaryChanges.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
   const ranAtPause = hooks
     .filter((execution) => execution.outcome === 'paused' && findLastHookExecution(execution, context) === execution)
     .filter((execution) => Object.hasOwn(context.runtime.config.hooks, execution.hook) && findJournaled(execution, context) === undefined)
@@ -202,7 +202,7 @@ function toTemporaryChange(call: HookCall, context: RunContext): PendingAfterHoo
 
 function findJournaled(call: HookCall, context: RunContext): HookCall | undefined {
   const id = getTemporaryChangeId(toTemporaryChange(call, context));
-  const change = context.state().loans.find((other) => getTemporaryChangeId(other) === id);
+  const change = context.state().temporaryChanges.find((other) => getTemporaryChangeId(other) === id);
   return change?.kind === 'hook' ? change.call : undefined;
 }
 

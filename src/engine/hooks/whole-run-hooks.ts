@@ -33,7 +33,7 @@ export async function runHooksAfterRun(outcome: DisruptionOutcome, outer: RunCon
 export function listUnfinishedHooks(context: RunContext): readonly HealthProblem[] {
   return context
     .state()
-    .loans.flatMap((change) =>
+    .temporaryChanges.flatMap((change) =>
       change.kind === 'hook' ? [{ subject: `hook ${change.call.hook}`, problem: `${formatHookTitle(change.call)} has not succeeded` }] : [],
     );
 }

@@ -9,6 +9,7 @@ import { FileTooLargeError, DiskFullError, type StateStore } from '../../ports/s
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
 
 /** Increase this when the meaning of an entry changes. A journal with a different version is refused. */
@@ -194,11 +195,11 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
   if (entry.seq !== index || entry.before !== before)
     throw new DamagedLineError('does not follow the line before it, so entries were lost, reordered or edited');
   if (typeof entry.at !== 'number' || typeof entry.event !== 'object') throw new DamagedLineError('has no event');
-  return { v: journalVersion, seq: index, at: entry.at, event: entry.event, ...omitUndefined({ clock: entry.clock }) };
+  return { v: journalVersion, seq: index, at: entry.at, event: fromStoredEvent(entry.event), ...omitUndefined({ clock: entry.clock }) };
 }
 
 function serializeEntry({ v, seq, at, event, clock }: JournalEntry, before: string): { line: string; hash: string } {
-  const line = JSON.stringify({ v, seq, at, before, event, clock });
+  const line = JSON.stringify({ v, seq, at, before, event: toStoredEvent(event), clock });
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 

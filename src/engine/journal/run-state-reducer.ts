@@ -38,7 +38,7 @@ export function applyJournalEntry(state: RunState | undefined, entry: JournalEnt
 interface MutableCollections {
   readonly steps: Map<StepId, StepState>;
   readonly failedWith: Map<StepId, StepCrashRecoveryData>;
-  readonly loanedAtMs: Record<string, number>;
+  readonly changedAtMs: Record<string, number>;
   readonly returned: ReturnedGuest[];
   readonly guests: GuestMove[];
   readonly droppedSteps: StepState[];
@@ -53,7 +53,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
   const collections: MutableCollections = {
     steps: new Map(before?.steps),
     failedWith: new Map(before?.failedWith),
-    loanedAtMs: { ...before?.loanedAtMs },
+    changedAtMs: { ...before?.changedAtMs },
     returned: [...(before?.returned ?? [])],
     guests: [...(before?.guests ?? [])],
     droppedSteps: [...(before?.droppedSteps ?? [])],
@@ -76,7 +76,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         phase: 'running',
         pauses: [],
         waves: [],
-        loans: [],
+        temporaryChanges: [],
         hooks: [],
         warnings: [],
         resumes: 0,
@@ -149,19 +149,19 @@ function reduceEvent(
       endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop }) });
       return {};
     }
-    case 'loan.taken':
-      markRebootCalledOff(steps, event.loan, false);
-      state.loanedAtMs[getTemporaryChangeId(event.loan)] = at;
-      return { loans: [...withoutChange(state.loans, event.loan), event.loan] };
-    case 'loan.returned':
-      if (event.rebootCalledOff === true) markRebootCalledOff(steps, event.loan, true);
-      if ('vmid' in event.loan) state.returned.push({ loan: event.loan, atMs: at });
-      return { loans: withoutChange(state.loans, event.loan) };
+    case 'change.made':
+      markRebootCalledOff(steps, event.change, false);
+      state.changedAtMs[getTemporaryChangeId(event.change)] = at;
+      return { temporaryChanges: [...withoutChange(state.temporaryChanges, event.change), event.change] };
+    case 'change.reverted':
+      if (event.rebootCalledOff === true) markRebootCalledOff(steps, event.change, true);
+      if ('vmid' in event.change) state.returned.push({ change: event.change, atMs: at });
+      return { temporaryChanges: withoutChange(state.temporaryChanges, event.change) };
     case 'hook.started': {
       const { type, ...call } = event;
       return {
         hooks: [...state.hooks, { ...call, number: state.hooks.length + 1, startedAtMs: at, resumedPauses: countResumedPauses(state) }],
-        loans: state.loans.map((change) => withHookOutcome(change, call)),
+        temporaryChanges: state.temporaryChanges.map((change) => withHookOutcome(change, call)),
       };
     }
     case 'hook.ended': {
@@ -212,7 +212,7 @@ function reduceEvent(
         return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
       return {
         warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
-        ...(event.stays === undefined ? {} : { loans: state.loans.map((change) => withPrecondition(change, event)) }),
+        ...(event.stays === undefined ? {} : { temporaryChanges: state.temporaryChanges.map((change) => withPrecondition(change, event)) }),
       };
     }
     case 'run.paused': {

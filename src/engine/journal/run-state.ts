@@ -37,9 +37,9 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The recovery data that each failed step saved when it started. This data is needed to undo the changes to the step's machine. */
   readonly failedWith: ReadonlyMap<StepId, StepCrashRecoveryData>;
   /** The temporary changes that are still in place, oldest first. */
-  readonly loans: readonly TemporaryChange[];
+  readonly temporaryChanges: readonly TemporaryChange[];
   /** The time at which each temporary change was made, keyed by its id. */
-  readonly loanedAtMs: Readonly<Record<string, number>>;
+  readonly changedAtMs: Readonly<Record<string, number>>;
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
@@ -74,7 +74,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
 }
 
 export interface ReturnedGuest {
-  readonly loan: TemporaryGuestChange;
+  readonly change: TemporaryGuestChange;
   readonly atMs: number;
 }
 

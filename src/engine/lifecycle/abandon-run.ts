@@ -29,7 +29,8 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   const by = await readPauseOrCancelRequestUser(store);
   const refused = refusal ?? (await readRefusalReason(store));
   await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  const revertChanges = () => executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().loans), context, true);
+  const revertChanges = () =>
+    executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().temporaryChanges), context, true);
   await finishCancelledTurns(revertChanges, context);
   const unfinished = await listUnfinishedMachines(context);
   await endAllDisruptions(context, 'cancelled');
@@ -37,7 +38,7 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   await removeFinishedUnits(context);
   await context.record({
     type: 'run.abandoned',
-    outstanding: context.state().loans.map(formatUnrevertedChange),
+    outstanding: context.state().temporaryChanges.map(formatUnrevertedChange),
     ...(unfinished.length === 0 ? {} : { unfinished }),
     ...omitUndefined({ by, refused }),
   });

@@ -216,7 +216,7 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
     return { kind: 'abandoned', state: context.state() };
   } catch (error) {
     if (!(error instanceof ProcessStoppedError)) throw error;
-    const cluster = `still in place: ${context.state().loans.map(formatUnrevertedChange).join('; ')}`;
+    const cluster = `still in place: ${context.state().temporaryChanges.map(formatUnrevertedChange).join('; ')}`;
     await context.record({
       type: 'run.paused',
       code: 'asked',

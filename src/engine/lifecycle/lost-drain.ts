@@ -24,8 +24,8 @@ export async function readLostDrain({ ports: { shell, store } }: Runtime): Promi
   const drain = { node, host, run, sinceMs };
   if (!(await listRuns(store)).includes(run)) return knownValue({ ...drain, journal: 'missing', recordedChanges: [] });
   const stored = await readRun(store, run);
-  if (!stored.readable) return knownValue({ ...drain, journal: 'damaged', recordedChanges: stored.before?.loans ?? [] });
-  return knownValue(isRunOver(stored.state) ? { ...drain, journal: 'ended', recordedChanges: stored.state.loans } : 'none');
+  if (!stored.readable) return knownValue({ ...drain, journal: 'damaged', recordedChanges: stored.before?.temporaryChanges ?? [] });
+  return knownValue(isRunOver(stored.state) ? { ...drain, journal: 'ended', recordedChanges: stored.state.temporaryChanges } : 'none');
 }
 
 /**

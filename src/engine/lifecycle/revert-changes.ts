@@ -35,7 +35,7 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
       if (pause instanceof PauseError) await releaseGuestsOfOfflineServer(step, context);
       const remaining = context
         .state()
-        .loans.filter(
+        .temporaryChanges.filter(
           (change) => change.kind !== 'hook' && change.kind !== 'silence' && ('node' in change ? change.node : change.home) === step.node,
         );
       const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'proxroll was asked to stop';
@@ -54,16 +54,16 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
 
 /** Lets the following steps start the guests that were waiting for this one. Proxmox VE refuses if their storage is really gone. */
 async function releaseGuestsOfOfflineServer({ id }: Step, context: RunContext): Promise<void> {
-  const { loans: changes } = context.state();
-  const offline = changes.find((change) => change.kind === 'closed' && change.back.id === id);
-  if (offline?.kind === 'closed' && changes.some((change) => isAwaitingOfflineServer(change, [offline])))
-    await context.record({ type: 'loan.taken', loan: { ...offline, hasFailedToOpen: true } });
+  const { temporaryChanges } = context.state();
+  const offline = temporaryChanges.find((change) => change.kind === 'closed' && change.back.id === id);
+  if (offline?.kind === 'closed' && temporaryChanges.some((change) => isAwaitingOfflineServer(change, [offline])))
+    await context.record({ type: 'change.made', change: { ...offline, hasFailedToOpen: true } });
 }
 
 /** The run prints the command that ends HA maintenance, which would do exactly what the disruption gate has just refused. */
 async function recordRevertPrecondition({ kind, node }: Step, { code, reason }: PauseError, context: RunContext): Promise<void> {
-  const maintenance = context.state().loans.find((change) => change.kind === 'ha-maintenance' && change.node === node);
+  const maintenance = context.state().temporaryChanges.find((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (kind !== 'maintenance-off' || code !== 'reboot.unsafe' || maintenance === undefined) return;
   const precondition = `make sure that the container that HA will restart is no longer in use (${reason.seen})`;
-  await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node, precondition } });
+  await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, precondition } });
 }

@@ -83,7 +83,7 @@ export async function runAllStages(
   await revertTemporaryChanges(
     context
       .state()
-      .loans.filter(
+      .temporaryChanges.filter(
         (change) => isChangeForNonNodeMachine(change) || isStoppedForOwnTurn(change, context) || mayHaveStoppedSince(change, context),
       ),
     context,
@@ -102,10 +102,10 @@ function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): bool
  */
 function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
   if (!isReportedAsStopping(change)) return false;
-  const { loanedAtMs, nodesDone } = context.state();
+  const { changedAtMs, nodesDone } = context.state();
   const timeline = readTimeline(context);
-  const changedAtMs = loanedAtMs[getTemporaryChangeId(change)] ?? 0;
-  return nodesDone.some(({ stage, atMs }) => stage !== undefined && !isAtOrAfter(timeline, changedAtMs, atMs));
+  const sinceMs = changedAtMs[getTemporaryChangeId(change)] ?? 0;
+  return nodesDone.some(({ stage, atMs }) => stage !== undefined && !isAtOrAfter(timeline, sinceMs, atMs));
 }
 
 async function refreshMachines(cluster: ClusterState, context: RunContext, forceRefresh: boolean): Promise<void> {
@@ -261,8 +261,8 @@ function wasPatched(done: MachinePatchOutcome): boolean {
 }
 
 function getRunOutcome(unhealthy: readonly HealthProblem[], context: RunContext): DisruptionOutcome {
-  const { plan, nodesDone, loans } = context.state();
-  const hasFailedHook = loans.some((change) => change.kind === 'hook' && change.call.subject.kind !== 'run');
+  const { plan, nodesDone, temporaryChanges } = context.state();
+  const hasFailedHook = temporaryChanges.some((change) => change.kind === 'hook' && change.call.subject.kind !== 'run');
   if (hasFailedHook || nodesDone.some(({ givenUp }) => givenUp) || hasRunFailuresOrHealthProblems({ nodesDone, unhealthy }))
     return 'failed';
   return plan === undefined || isEmptyPlan(plan) ? 'nothing-to-do' : 'success';
@@ -274,15 +274,15 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
   const cves = await readRunCveResults(context, unhealthyMachines);
   await runHooksAfterRun(getRunOutcome(unhealthyMachines, context), context);
   const unhealthy = [...unhealthyMachines, ...listUnfinishedHooks(context)];
-  const { loans, nodesDone, plan } = context.state();
+  const { temporaryChanges, nodesDone, plan } = context.state();
   return {
     patched: nodesDone.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.node),
     left: [
-      ...loans.map(formatUnrevertedChange),
+      ...temporaryChanges.map(formatUnrevertedChange),
       ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
-      ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
+      ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
     ],
     ...omitUndefined({ after }),
     ...(unhealthy.length === 0 ? {} : { unhealthy }),

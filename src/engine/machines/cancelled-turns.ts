@@ -118,5 +118,5 @@ export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan
 
 function isStoppedByRun(machine: string, context: RunContext): boolean {
   const vmid = listTurnSteps(machine, context.state())[0]?.guest?.vmid;
-  return vmid !== undefined && listVmidsAwaitingStart(context.state().loans).includes(vmid);
+  return vmid !== undefined && listVmidsAwaitingStart(context.state().temporaryChanges).includes(vmid);
 }

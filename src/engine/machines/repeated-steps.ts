@@ -40,10 +40,12 @@ export function listStepsToRepeatBefore(next: MachineStep, context: RunContext):
 }
 
 function wasBackInServiceSince(server: string, sinceMs: number, context: RunContext): boolean {
-  const { pauses, loans, returned } = context.state();
+  const { pauses, temporaryChanges, returned } = context.state();
   const timeline = readTimeline(context);
   if (!pauses.some(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, sinceMs))) return false;
   const isForServer = (change: TemporaryChange): boolean =>
-    (change.kind === 'closed' && change.node === server) || (change.kind === 'guest-stopped' && change.sake === server);
-  return !loans.some(isForServer) || returned.some(({ loan, atMs }) => isForServer(loan) && isAtOrAfter(timeline, atMs, sinceMs));
+    (change.kind === 'closed' && change.node === server) || (change.kind === 'guest-stopped' && change.onBehalfOf === server);
+  return (
+    !temporaryChanges.some(isForServer) || returned.some(({ change, atMs }) => isForServer(change) && isAtOrAfter(timeline, atMs, sinceMs))
+  );
 }

@@ -114,7 +114,9 @@ async function endFailedTurn(step: MachineStep, notes: readonly string[], contex
   const { node } = step;
   const changes = context
     .state()
-    .loans.filter((change) => ['title' in change ? change.title : change.node, 'sake' in change ? change.sake : undefined].includes(node));
+    .temporaryChanges.filter((change) =>
+      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(node),
+    );
   await revertTemporaryChanges(changes, context);
   const left = [...notes.filter((text) => text !== ''), ...(await endMachineDisruptions(node, 'failed', context))];
   await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });

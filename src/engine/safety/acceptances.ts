@@ -29,13 +29,13 @@ export function collectAcceptancesAtResume(
   state: RunState,
   cluster: ClusterState,
 ): readonly AcceptedFinding[] | undefined {
-  const { run, loans, phase, paused, accepted = [] } = state;
+  const { run, temporaryChanges, phase, paused, accepted = [] } = state;
   const request = { trigger, acceptedIds: listAcceptedIds(state), by, atMs: ports.clock.now() };
   // Stryker disable next-line ArrayDeclaration: an entry without an id matches no request.
   const causes = (phase === 'paused' ? paused?.acceptable : undefined) ?? [];
   let decision = decideAcceptances({ ...request, reported: causes });
   if (decision.unmatched.length > 0) {
-    const current = listAcceptableFindings(stages.nodes.check(cluster, config, { run, loans, only: [] }));
+    const current = listAcceptableFindings(stages.nodes.check(cluster, config, { run, temporaryChanges, only: [] }));
     decision = decideAcceptances({ ...request, reported: [...causes, ...current] });
   }
   return decision.granted.length === 0 ? undefined : [...accepted, ...decision.granted];

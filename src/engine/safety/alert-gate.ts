@@ -39,7 +39,7 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
 }
 
 function listSilencesOfStoppedGuests(context: RunContext): readonly DesiredSilence[] {
-  const titles = listGuestsAwaitingStart(context.state().loans).map(({ title }) => title);
+  const titles = listGuestsAwaitingStart(context.state().temporaryChanges).map(({ title }) => title);
   return listSilenceChanges(context)
     .filter(({ subject }) => titles.includes(subject))
     .flatMap(({ silences }) => silences);
@@ -49,6 +49,6 @@ function listSilencesOfStoppedGuests(context: RunContext): readonly DesiredSilen
 export function areGuestsDownForNode(node: string, context: RunContext): boolean {
   const changes = context
     .state()
-    .loans.filter((change) => 'home' in change && [change.home, 'sake' in change && change.sake].includes(node));
+    .temporaryChanges.filter((change) => 'home' in change && [change.home, 'onBehalfOf' in change && change.onBehalfOf].includes(node));
   return listGuestsAwaitingStart(changes.filter(({ kind }) => kind !== 'guest-left')).length > 0;
 }

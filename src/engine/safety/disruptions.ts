@@ -59,7 +59,7 @@ async function onDisruptionsEnd(
 ): Promise<readonly PauseError[]> {
   // An "after" hook can take a long time, during which a machine that has not recovered must be able to alert.
   const getUnsuccessfulOutcome = (turn: string) => (getOutcome(turn) === 'success' ? undefined : getOutcome(turn));
-  if (context.state().loans.some(({ kind }) => kind === 'hook')) await endSilences(getUnsuccessfulOutcome, context);
+  if (context.state().temporaryChanges.some(({ kind }) => kind === 'hook')) await endSilences(getUnsuccessfulOutcome, context);
   const getHookOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> => {
     if (subject.kind === 'run') return undefined;
     const outcome = getOutcome(subject.turn);
@@ -142,7 +142,7 @@ export async function endAllDisruptions(outer: RunContext, outcome?: 'paused' | 
  */
 export async function endDisruptionsOfEvacuatedGuests(outer: RunContext): Promise<void> {
   const context = ignoringControlRequests(outer);
-  const down = listVmidsAwaitingStart(context.state().loans);
+  const down = listVmidsAwaitingStart(context.state().temporaryChanges);
   await endSilences(() => 'paused', context);
   const getOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> =>
     subject.kind === 'guest' && down.every((vmid) => vmid !== subject.guest?.vmid)

@@ -21,13 +21,13 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
   const { ports, stages } = context.runtime;
   const observed = await stages.nodes.readFinalGuestState(context);
   const observedAtMs = ports.clock.elapsed();
-  const down = new Set(listDownNodesAndGuests(observed, context.state().loans).map(({ subject }) => subject));
+  const down = new Set(listDownNodesAndGuests(observed, context.state().temporaryChanges).map(({ subject }) => subject));
   const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
   const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs }, context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   return {
     after: unresponsive.length === 0 ? after : { elsewhere: [], oldQemu: [], ...after, unresponsive },
-    unhealthy: [...listDownNodesAndGuests(after, context.state().loans), ...unresponsive],
+    unhealthy: [...listDownNodesAndGuests(after, context.state().temporaryChanges), ...unresponsive],
   };
 }
 

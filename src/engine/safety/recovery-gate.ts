@@ -136,8 +136,8 @@ export function buildGuestRecoveryProbeTargets(
  * resuming the run, is probed again, because it may have been repaired during the pause.
  */
 export async function hasGuestRecovered(vmid: number, context: RunContext): Promise<boolean> {
-  const { loans, acceptedDown, baselines } = context.state();
-  if (listVmidsAwaitingStart(loans).includes(vmid)) return false;
+  const { temporaryChanges, acceptedDown, baselines } = context.state();
+  if (listVmidsAwaitingStart(temporaryChanges).includes(vmid)) return false;
   if (!acceptedDown.includes(vmid)) return true;
   const own = baselines.flatMap(({ guests }) => guests.filter((guest) => guest.vmid === vmid));
   const [target] = buildGuestRecoveryProbeTargets(own, context);

@@ -47,7 +47,7 @@ function describeInterruptedStep({ step }: ProcessStoppedError, { runtime, state
 
 /** Lists the guests that the run has shut down, because they stay down until the run is resumed. */
 function formatStoppedGuests(context: RunContext): string {
-  const titles = context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' ? [change.title] : []));
+  const titles = context.state().temporaryChanges.flatMap((change) => (change.kind === 'guest-stopped' ? [change.title] : []));
   return titles.length === 0 ? '' : `; stopped until the run continues: ${titles.join(', ')}`;
 }
 

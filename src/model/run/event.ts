@@ -101,14 +101,14 @@ export type RunEvent =
       readonly kernel?: string;
       readonly managed?: readonly HaManagedGuest[];
     }
-  | { readonly type: 'loan.taken'; readonly loan: TemporaryChange }
+  | { readonly type: 'change.made'; readonly change: TemporaryChange }
   /**
    * A temporary change was reverted. `gone` means that the affected guest no longer exists. `rebootCalledOff` means that the change was
    * made in preparation for a reboot, but the node turned out not to have rebooted.
    */
   | {
-      readonly type: 'loan.returned';
-      readonly loan: TemporaryChange;
+      readonly type: 'change.reverted';
+      readonly change: TemporaryChange;
       readonly detail?: string;
       readonly gone?: true;
       readonly rebootCalledOff?: true;

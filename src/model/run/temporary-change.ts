@@ -1,5 +1,5 @@
 /**
- * A temporary change is a change that the run reverts later, such as enabling HA maintenance mode. The journal and the CLI call it a loan.
+ * A temporary change is a change that the run reverts later, such as enabling HA maintenance mode. `proxroll loans` lists them.
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
@@ -66,17 +66,17 @@ export type TemporaryChange =
    */
   | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrialBoot)
   /**
-   * A systemd timer on `node` sends an alert if the node named in `awaited` does not come back from its reboot. If `told` is set, the
-   * timer's file in `/run` may contain the secrets of notification receivers.
+   * A systemd timer on `node` sends an alert if the node named in `awaited` does not come back from its reboot. If `hasMessages` is set,
+   * the timer's file in `/run` may contain the secrets of notification receivers.
    */
-  | (NodeChangeBase<'guard'> & { readonly awaited: string; readonly unit: string; readonly told?: true })
+  | (NodeChangeBase<'guard'> & { readonly awaited: string; readonly unit: string; readonly hasMessages?: true })
   | (GuestChangeBase<'guest-moved'> & {
       readonly to: string;
       /**
        * Set if the guest was moved only to free memory for the guests of another node, and holds the name of that node. Missing if the
        * guest was moved because its own node is being patched.
        */
-      readonly sake?: string;
+      readonly onBehalfOf?: string;
       /** The time at which the guest was asked to shut down for its move back, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
     })
@@ -85,7 +85,7 @@ export type TemporaryChange =
        * The name of the storage server that holds the guest's disks, if the guest was stopped because that server is being patched. It is
        * missing if the guest was stopped to patch its own node or the guest itself.
        */
-      readonly sake?: string;
+      readonly onBehalfOf?: string;
       /** The time at which the guest was asked to shut down, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
       /** The node on which the guest was still running, if that node differs from `home`. */
@@ -107,7 +107,7 @@ export type TemporaryChange =
    */
   | (NodeChangeBase<'closed'> & {
       /** The names of the datastores or services that are offline. */
-      readonly doors: readonly string[];
+      readonly offlineServices: readonly string[];
       readonly text: string;
       readonly byHand: string;
       readonly back: MachineStep;
@@ -116,12 +116,12 @@ export type TemporaryChange =
     });
 
 export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
-  return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
+  return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.onBehalfOf !== undefined);
 }
 
 /** Returns true for a guest that was shut down for a server that has not been brought back online. */
 export function isStoppedForOfflineServer(change: TemporaryChange, changes: readonly TemporaryChange[]): boolean {
-  return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.sake);
+  return change.kind === 'guest-stopped' && changes.some((other) => other.kind === 'closed' && other.node === change.onBehalfOf);
 }
 
 /** Such a guest waits only for one attempt to bring the server online, because its disks may be served by a service that still runs. */
@@ -216,7 +216,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   guard: {
     name: ({ node }) => `reboot alert on ${node}`,
     text: ({ node, awaited }) => `a timer on ${node} will send an alert if ${awaited} does not come back from its reboot`,
-    byHand: ({ node, unit, told }) => `on ${node}: systemctl stop ${unit}.timer${told === true ? `; rm -f /run/${unit}` : ''}`,
+    byHand: ({ node, unit, hasMessages }) =>
+      `on ${node}: systemctl stop ${unit}.timer${hasMessages === true ? `; rm -f /run/${unit}` : ''}`,
   },
   'guest-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
@@ -253,7 +254,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: (change) => `ha-manager set ${getServiceId(change)} --state ${change.requested}`,
   },
   closed: {
-    name: ({ node, doors }) => `${doors.join(', ')} of ${node}`,
+    name: ({ node, offlineServices }) => `${offlineServices.join(', ')} of ${node}`,
     text: ({ text }) => text,
     byHand: ({ node, byHand }) => `on ${node}: ${byHand}`,
   },

@@ -11,6 +11,7 @@ import { countInstalledPackagesAndReboots, formatMachineCounts } from '../status
 import { createColourizer } from '../terminal/terminal.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { runStatusLayout, toStored } from '../../model/stored-names.ts';
 import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
 
 /** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
@@ -40,16 +41,19 @@ export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[]
   return runs.map((run) => {
     if (run.kind === 'damaged') return { run: run.run, readable: false, why: run.detail };
     const { state } = run;
-    return {
-      run: state.run,
-      readable: true,
-      phase: state.phase,
-      ...omitUndefined({ manualNode: state.manualNode }),
-      beganAtMs: state.beganAtMs,
-      lastAtMs: state.lastAtMs,
-      nodes: state.nodesDone,
-      loans: state.loans.length,
-    };
+    return toStored(
+      {
+        run: state.run,
+        readable: true,
+        phase: state.phase,
+        ...omitUndefined({ manualNode: state.manualNode }),
+        beganAtMs: state.beganAtMs,
+        lastAtMs: state.lastAtMs,
+        nodes: state.nodesDone,
+        temporaryChanges: state.temporaryChanges.length,
+      },
+      runStatusLayout,
+    );
   });
 }
 

@@ -79,7 +79,7 @@ function renderHeader(report: RunReport): SafeHtml {
     [String(totals.guestsMoved), 'guests moved'],
     [String(totals.guestsInterrupted), 'guests interrupted'],
     [formatBytes(totals.movedBytes), 'memory moved live'],
-    [String(totals.loansOut), 'temporary changes in place'],
+    [String(totals.unrevertedChanges), 'temporary changes in place'],
   ];
   return markup`<header>
     <p class="eyebrow"><span class="outcome ${getReportTone(report)}">${isPausedForMaintenance(report) ? 'drained' : phase}</span>cluster ${report.cluster}</p>

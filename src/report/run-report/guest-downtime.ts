@@ -103,7 +103,7 @@ function listLateShutdownOutages(state: TimedRun): readonly Outage[] {
       following === undefined
         ? reboot?.status === 'done' &&
           isAtOrAfter(state.timeline, reboot.endedAtMs, startedAtMs) &&
-          state.returned.some(({ loan }) => loan.vmid === vmid)
+          state.returned.some(({ change }) => change.vmid === vmid)
         : following.how === 'start' || following.how === 'offline-migration';
     return wentDown ? [{ vmid, title, span: [startedAtMs, findRecoveryTimeMs(vmid, startedAtMs, state)] }] : [];
   });
@@ -111,7 +111,7 @@ function listLateShutdownOutages(state: TimedRun): readonly Outage[] {
 
 /** Lists the outages of guests that were shut down because the machine that stores their disks was patched. */
 function listConsumerOutages(state: TimedRun): readonly Outage[] {
-  const stopped = new Set(listVmidsAwaitingStart([...state.loans, ...state.returned.map(({ loan }) => loan)]));
+  const stopped = new Set(listVmidsAwaitingStart([...state.temporaryChanges, ...state.returned.map(({ change }) => change)]));
   return [...state.steps.values()].flatMap((known) => {
     const { step } = known;
     if (known.status !== 'done' || !isMachineStep(step) || getStepKindWithoutStage(step.kind) !== 'shut-guests') return [];
@@ -134,7 +134,7 @@ function listRollbackOutages(state: TimedRun): readonly Outage[] {
 
 /** Lists the outages of guests that were left on their node during its reboot, as their policy allows, and were started again at boot. */
 function listNodeRebootOutages(state: TimedRun): readonly Outage[] {
-  const left = [...state.loans, ...state.returned.map(({ loan }) => loan)].filter((change) => change.kind === 'guest-left');
+  const left = [...state.temporaryChanges, ...state.returned.map(({ change }) => change)].filter((change) => change.kind === 'guest-left');
   return left.flatMap(({ vmid, title, home }) => {
     const reboot = state.steps.get(buildNodeStepId(home, 'reboot'));
     if (reboot?.status !== 'done') return [];
@@ -180,7 +180,7 @@ function findRecoveryTimeMs(vmid: number, sinceMs: number, { guests, returned, l
   const starts = guests.flatMap((move) =>
     move.vmid === vmid && move.how === 'start' && move.end === 'arrived' ? (move.endedAtMs ?? []) : [],
   );
-  const reverts = returned.flatMap(({ loan, atMs }) => (loan.vmid === vmid ? atMs : []));
+  const reverts = returned.flatMap(({ change, atMs }) => (change.vmid === vmid ? atMs : []));
   return [...starts, ...reverts]
     .filter((atMs) => isAtOrAfter(timeline, atMs, sinceMs))
     .reduce((firstMs, atMs) => (isAtOrAfter(timeline, atMs, firstMs) ? firstMs : atMs), lastAtMs);

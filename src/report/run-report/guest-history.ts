@@ -138,13 +138,13 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
     // A step is started a second time after a pause. The first start time is kept, because guests may have left the node before the pause.
     if (event.type === 'step.started' && !began.has(event.step)) began.set(event.step, at);
     if (event.type === 'guest.arrived') locations.set(event.vmid, event.on);
-    if (event.type === 'loan.taken' && event.loan.kind === 'guest-left') left.set(event.loan.vmid, event.loan);
-    if (event.type === 'loan.taken' && event.loan.kind === 'guest-stopped') homes.set(event.loan.vmid, event.loan.home);
-    if (event.type === 'loan.returned' && 'vmid' in event.loan) {
-      const { loan } = event;
-      const to = locations.get(loan.vmid) ?? loan.home;
-      if (event.gone === undefined) addEvent(loan, { how: 'up-again', from: to, to, startedAtMs: at });
-      left.delete(loan.vmid);
+    if (event.type === 'change.made' && event.change.kind === 'guest-left') left.set(event.change.vmid, event.change);
+    if (event.type === 'change.made' && event.change.kind === 'guest-stopped') homes.set(event.change.vmid, event.change.home);
+    if (event.type === 'change.reverted' && 'vmid' in event.change) {
+      const { change } = event;
+      const to = locations.get(change.vmid) ?? change.home;
+      if (event.gone === undefined) addEvent(change, { how: 'up-again', from: to, to, startedAtMs: at });
+      left.delete(change.vmid);
     }
     if (event.type !== 'step.done') continue;
     const [, node = '', kind] = event.step.split('/');

@@ -81,7 +81,7 @@ export interface RunReport {
   readonly warnings: RunState['warnings'];
   /** The findings that were accepted with `--accept`. The field is missing if there are none. */
   readonly accepted?: NonNullable<RunState['accepted']>;
-  readonly loans: readonly TemporaryChangeRecord[];
+  readonly temporaryChanges: readonly TemporaryChangeRecord[];
   /** The hook commands that were run, with their output. The list is missing if there were none. */
   readonly hooks?: readonly HookExecution[];
   readonly shares: readonly RunActivityDuration[];
@@ -101,7 +101,7 @@ export interface RunTotals {
   readonly guestsInterrupted: number;
   /** A lower bound for the memory that live migrations transferred in both directions. */
   readonly movedBytes: number;
-  readonly loansOut: number;
+  readonly unrevertedChanges: number;
 }
 
 export interface PackageReport extends PackageChange {
@@ -182,7 +182,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
       guestsMoved: guests.filter((guest) => guest.legs.some(isMove)).length,
       guestsInterrupted: guests.filter(wasGuestInterrupted).length,
       movedBytes: computeMigrationTotals(state).bytes,
-      loansOut: changes.filter((change) => change.returnedAtMs === undefined).length,
+      unrevertedChanges: changes.filter((change) => change.returnedAtMs === undefined).length,
     },
     nodes,
     left: state.plan?.left ?? [],
@@ -197,7 +197,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     findings: state.findings,
     warnings: state.warnings,
     ...omitUndefined({ accepted: state.accepted }),
-    loans: changes,
+    temporaryChanges: changes,
     ...(state.hooks.length === 0 ? {} : { hooks: state.hooks }),
     shares: computeRunTimeBreakdown(state, spans),
     lost: findRunDelays(state, spans, guests, earlierRuns),

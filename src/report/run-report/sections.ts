@@ -347,13 +347,13 @@ function buildHooksSection(hooks: NonNullable<RunReport['hooks']>): ReportSectio
 }
 
 function buildChangesSection(report: RunReport): ReportSection {
-  const { loans } = report;
-  const left = loans.filter(({ returnedAtMs }) => returnedAtMs === undefined).length;
+  const { temporaryChanges } = report;
+  const left = temporaryChanges.filter(({ returnedAtMs }) => returnedAtMs === undefined).length;
   const describeOpenChange = (byHand = ''): ReportCell =>
     isPausedForMaintenance(report)
       ? [{ text: 'in place until undrain', as: 'soft' }]
       : [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand, as: 'code' }];
-  const rows = loans.map(({ what, takenAtMs, returnedAtMs, detail, byHand }): readonly ReportCell[] => [
+  const rows = temporaryChanges.map(({ what, takenAtMs, returnedAtMs, detail, byHand }): readonly ReportCell[] => [
     what,
     formatTimeOfDay(takenAtMs),
     returnedAtMs === undefined
@@ -362,8 +362,8 @@ function buildChangesSection(report: RunReport): ReportSection {
   ]);
   const summary =
     left === 0
-      ? `All ${pluralize(loans.length, 'temporary change')} undone`
-      : `${left} of ${pluralize(loans.length, 'temporary change')} still in place`;
+      ? `All ${pluralize(temporaryChanges.length, 'temporary change')} undone`
+      : `${left} of ${pluralize(temporaryChanges.length, 'temporary change')} still in place`;
   const columns = [{ title: 'Change' }, { title: 'Made' }, { title: 'Undone' }];
   return {
     id: 'changes',

@@ -52,14 +52,14 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
 }
 
 function formatTotals({ totals, nodes, manualNode }: RunReport): string {
-  const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, loansOut } = totals;
+  const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, unrevertedChanges } = totals;
   return [
     manualNode === undefined ? formatCompletedMachineCounts(nodes) : `manual maintenance of ${manualNode}`,
     ...(packages === 0 ? [] : [`${pluralize(packages, 'package')} installed${security === 0 ? '' : `, ${security} of them security`}`]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(guestsMoved + guestsInterrupted === 0 ? [] : [`${pluralize(guestsMoved, 'guest')} moved, ${guestsInterrupted} interrupted`]),
     ...(movedBytes === 0 ? [] : [`${formatBytes(movedBytes)} of memory moved live`]),
-    ...(loansOut === 0 ? [] : [`${pluralize(loansOut, 'temporary change')} still in place`]),
+    ...(unrevertedChanges === 0 ? [] : [`${pluralize(unrevertedChanges, 'temporary change')} still in place`]),
   ].join('; ');
 }
 

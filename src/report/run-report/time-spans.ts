@@ -128,13 +128,13 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         for (const [index, { untouched: _, ...span }] of steps.entries()) if (isOpen(span)) steps[index] = span;
         break;
       }
-      case 'loan.taken':
-      case 'loan.returned': {
+      case 'change.made':
+      case 'change.reverted': {
         // If the reboot was cancelled after the node's OSDs had been stopped, the reboot step is marked as having changed nothing. The mark
         // is removed if the OSDs are stopped again.
-        if (event.loan.kind !== 'osds-stopped') break;
-        const isCalledOff = event.type === 'loan.returned' && event.rebootCalledOff === true;
-        updateLatestSpan(steps, buildNodeStepId(event.loan.node, 'reboot'), ({ untouched: _, ...span }) =>
+        if (event.change.kind !== 'osds-stopped') break;
+        const isCalledOff = event.type === 'change.reverted' && event.rebootCalledOff === true;
+        updateLatestSpan(steps, buildNodeStepId(event.change.node, 'reboot'), ({ untouched: _, ...span }) =>
           isCalledOff && isOpen(span) ? { ...span, untouched: true } : span,
         );
         break;

@@ -26,14 +26,14 @@ interface MovedGuest extends NamedGuest {
 export function getDrainStatus(state: RunState): DrainStatus | undefined {
   const drained = findDrainedNode(state);
   if (drained === undefined) return undefined;
-  const shutDownGuests = state.loans.flatMap((change) =>
+  const shutDownGuests = state.temporaryChanges.flatMap((change) =>
     change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? { vmid: change.vmid, title: change.title } : [],
   );
   return { ...drained, movedGuests: listMovedGuests(state), shutDownGuests };
 }
 
 function listMovedGuests(state: RunState): readonly MovedGuest[] {
-  const migrated = state.loans.flatMap((change) =>
+  const migrated = state.temporaryChanges.flatMap((change) =>
     change.kind === 'guest-moved' ? { vmid: change.vmid, title: change.title, to: change.to } : [],
   );
   // The HA manager brings most of its guests back by itself, so the run records no temporary change for them.

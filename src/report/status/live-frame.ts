@@ -52,9 +52,9 @@ export function renderLiveViewFrame(
   const width = Math.max(1, size.columns - 1);
   const colourize = createColourizer(size.colour);
   const changes =
-    state.loans.length === 0
+    state.temporaryChanges.length === 0
       ? []
-      : [colourize('dim', truncateToWidth(`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`, width))];
+      : [colourize('dim', truncateToWidth(`temporary: ${state.temporaryChanges.map(getTemporaryChangeLabel).join(', ')}`, width))];
   const height = Math.max(3, size.rows - 1);
   const rows = buildMachineStatusRows(state);
   const overview = formatOverview(state, rows, nowMs, earlierRuns)

@@ -1,6 +1,7 @@
 /** Describes a drain whose journal is lost, and what is left to do after its release. */
 import { describeLostJournal, formatLostDrainAdvice, type LostDrain, type LostDrainRemains } from '../../model/run/lost-drain.ts';
 import { describeTemporaryChange, formatRevertCommand } from '../../model/run/temporary-change.ts';
+import { runStatusLayout, toStored } from '../../model/stored-names.ts';
 import { capitalizeSentence, formatTitledBlock, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 
@@ -41,6 +42,10 @@ export function formatLostDrainRelease(drain: LostDrain, remains: LostDrainRemai
 }
 
 export function buildLostDrainReleaseJson({ node, run, journal }: LostDrain, { changes, unknown }: LostDrainRemains): object {
-  const loans = changes.map((change) => ({ ...change, what: describeTemporaryChange(change), byHand: formatRevertCommand(change) }));
-  return { outcome: 'released', node, run, journal, loans, unknown };
+  const temporaryChanges = changes.map((change) => ({
+    ...change,
+    what: describeTemporaryChange(change),
+    byHand: formatRevertCommand(change),
+  }));
+  return toStored({ outcome: 'released', node, run, journal, temporaryChanges, unknown }, runStatusLayout);
 }

@@ -341,11 +341,13 @@ export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVote
   return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so guests cannot be started: ${counts}`;
 }
 
-type GuestChangeState = Pick<RunState, 'loans' | 'guests' | 'steps'>;
+type GuestChangeState = Pick<RunState, 'temporaryChanges' | 'guests' | 'steps'>;
 
 /** Lists the guests that are currently stopped because of the run, for example `vm 304 (license) of pve3`. */
 export function listGuestsStoppedByRun(state: GuestChangeState): readonly string[] {
-  return state.loans.flatMap((change) => ('vmid' in change && isGuestDown(change, state) ? [`${change.title} of ${change.home}`] : []));
+  return state.temporaryChanges.flatMap((change) =>
+    'vmid' in change && isGuestDown(change, state) ? [`${change.title} of ${change.home}`] : [],
+  );
 }
 
 function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps }: GuestChangeState): boolean {

@@ -9,6 +9,7 @@ import {
   type TemporaryGuestChange,
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
+import { temporaryChangeLayout, toStored } from '../../model/stored-names.ts';
 import type { GuestMove, RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
@@ -84,14 +85,14 @@ export function findLastHaLocation(vmid: number, { steps }: GuestMoveState): str
 }
 
 export function formatTemporaryChanges(state: RunState, width: number): readonly string[] {
-  const { run, node, loans, loanedAtMs } = state;
+  const { run, node, temporaryChanges, changedAtMs } = state;
   return formatTitledBlock(
     `temporary changes of run ${run} on ${node}`,
-    loans.flatMap((change) => {
+    temporaryChanges.flatMap((change) => {
       const { what, byHand } = getTemporaryChangeStatus(change, state);
       return [
         ...wrapWithIndent('  ', what, width),
-        `    since: ${formatDateTime(loanedAtMs[getTemporaryChangeId(change)] ?? 0)}`,
+        `    since: ${formatDateTime(changedAtMs[getTemporaryChangeId(change)] ?? 0)}`,
         ...wrapWithIndent('    by hand: ', byHand, width),
       ];
     }),
@@ -99,15 +100,20 @@ export function formatTemporaryChanges(state: RunState, width: number): readonly
 }
 
 export function buildTemporaryChangesJson(state: RunState): readonly object[] {
-  const { run, node: by, loans, loanedAtMs } = state;
-  return loans.map((change) => ({
-    id: getTemporaryChangeId(change),
-    ...change,
-    run,
-    by,
-    sinceMs: loanedAtMs[getTemporaryChangeId(change)],
-    ...getTemporaryChangeStatus(change, state),
-  }));
+  const { run, node: by, temporaryChanges, changedAtMs } = state;
+  return temporaryChanges.map((change) =>
+    toStored(
+      {
+        id: getTemporaryChangeId(change),
+        ...change,
+        run,
+        by,
+        sinceMs: changedAtMs[getTemporaryChangeId(change)],
+        ...getTemporaryChangeStatus(change, state),
+      },
+      temporaryChangeLayout,
+    ),
+  );
 }
 
 export interface TemporaryChangeRecord {
@@ -130,16 +136,16 @@ export interface TemporaryChangeRecord {
 export function listTemporaryChangeRecords(entries: readonly JournalEntry[], state: RunState): readonly TemporaryChangeRecord[] {
   const records: TemporaryChangeRecord[] = [];
   for (const { at, event } of entries) {
-    if (event.type !== 'loan.taken' && event.type !== 'loan.returned') continue;
-    const id = getTemporaryChangeId(event.loan);
+    if (event.type !== 'change.made' && event.type !== 'change.reverted') continue;
+    const id = getTemporaryChangeId(event.change);
     const openIndex = records.findIndex((record) => record.id === id && record.returnedAtMs === undefined);
     const before = records[openIndex];
-    if (event.type === 'loan.taken') {
+    if (event.type === 'change.made') {
       const record = {
         id,
-        what: describeTemporaryChange(event.loan),
+        what: describeTemporaryChange(event.change),
         takenAtMs: before?.takenAtMs ?? at,
-        byHand: formatRevertCommand(event.loan),
+        byHand: formatRevertCommand(event.change),
       };
       // A change is journaled again when it is modified, for example when a guest moves on to another node.
       if (before === undefined) records.push(record);
@@ -149,6 +155,6 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
       records[openIndex] = { ...rest, returnedAtMs: at, ...omitUndefined({ detail: event.detail }) };
     }
   }
-  const statuses = new Map(state.loans.map((change) => [getTemporaryChangeId(change), getTemporaryChangeStatus(change, state)]));
+  const statuses = new Map(state.temporaryChanges.map((change) => [getTemporaryChangeId(change), getTemporaryChangeStatus(change, state)]));
   return records.map((record) => (record.returnedAtMs === undefined ? { ...record, ...statuses.get(record.id) } : record));
 }

@@ -18,10 +18,10 @@ export const pveStage: NodePatchStage = {
   steps: pveStepHandlers,
   discover: discoverCluster,
   check: (cluster, config, { accepted = [], ...scope }) => {
-    // `scope.loans` (the run's temporary changes) is set only when an unfinished run is checked. The advice must then name `proxroll
+    // `scope.temporaryChanges` is set only when an unfinished run is checked. The advice must then name `proxroll
     // resume` instead of `proxroll run`.
     const start = config.manualNode === undefined ? 'run' : (`drain ${config.manualNode}` as const);
-    const command = scope.loans === undefined ? start : 'resume';
+    const command = scope.temporaryChanges === undefined ? start : 'resume';
     return applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
   },
   listRefreshes: (seen, config, only) => {

@@ -37,7 +37,7 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
 
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
 export function getRunPermissionScope(
-  state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined,
+  state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'temporaryChanges' | 'guests'> | undefined,
 ): PermissionScope {
   // The scope is the whole cluster if the run will make a new plan when it resumes, as it does after waiting for the next maintenance
   // window.
@@ -46,7 +46,7 @@ export function getRunPermissionScope(
   if (state.plan?.tracks.some(({ disrupts }) => disrupts === undefined) === true) return 'cluster';
   const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;
-  const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? item.vmid : []));
+  const touched = [...state.guests, ...state.temporaryChanges].flatMap((item) => ('vmid' in item ? item.vmid : []));
   return { ...planned, guests: [...planned.guests, ...touched, ...(state.paused?.guestsDown ?? [])] };
 }
 

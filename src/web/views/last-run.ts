@@ -41,11 +41,11 @@ export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
  * that failed, left health problems or did not revert its temporary changes.
  */
 function isProminent(state: RunState, nowMs: number): boolean {
-  return nowMs - state.lastAtMs < prominentForMs || state.loans.length > 0 || hasRunFailuresOrHealthProblems(state);
+  return nowMs - state.lastAtMs < prominentForMs || state.temporaryChanges.length > 0 || hasRunFailuresOrHealthProblems(state);
 }
 
 function summarizeRun(state: RunState, { cache }: WebUiStoredData) {
-  const { warnings, after, loans, refused } = state;
+  const { warnings, after, temporaryChanges, refused } = state;
   return cache('last-run', '', () => ({
     headline: formatRunHeadline(state),
     outcome: formatRunOutcome(state),
@@ -53,7 +53,7 @@ function summarizeRun(state: RunState, { cache }: WebUiStoredData) {
     followUps: [
       ...(refused === undefined ? [] : [capitalizeSentence(refused)]),
       ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
-      ...(after === undefined ? [] : listPostRunGuestProblems(after, loans)),
+      ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
       ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => text),
     ],
   }));

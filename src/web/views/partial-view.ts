@@ -219,7 +219,7 @@ const linesByGuestState: Partial<Record<MappedGuest['state'], Omit<Line, 'name'>
 
 function listAffectedGuests(state: RunState, permissions: AccountPermissions): readonly Line[] {
   const moved = new Set(state.guests.map(({ vmid }) => vmid));
-  const changed = new Set(state.loans.flatMap((change) => ('vmid' in change ? change.vmid : [])));
+  const changed = new Set(state.temporaryChanges.flatMap((change) => ('vmid' in change ? change.vmid : [])));
   return buildClusterMap(state, undefined)
     .guests.filter(({ vmid }) => mayAuditGuest(permissions, vmid))
     .flatMap(({ vmid, title: name, state: guestState }) => {

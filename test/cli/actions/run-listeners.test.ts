@@ -17,7 +17,7 @@ const pausedThen: readonly TimedEvent[] = [
     600,
     { type: 'run.paused', code: 'drain.deadline', what: 'pve2 could not be emptied in time', seen: 'still there: ct 200', next: 'look' },
   ],
-  [608, { type: 'loan.returned', loan: { kind: 'ha-maintenance', node: 'pve2' } }],
+  [608, { type: 'change.reverted', change: { kind: 'ha-maintenance', node: 'pve2' } }],
 ];
 
 function alone(addresses: readonly string[]): NodeFacts {

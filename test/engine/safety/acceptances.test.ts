@@ -45,12 +45,12 @@ test('accepts the cause of the pause without checking the cluster', async () => 
 
 test('also accepts a finding that the checks of all nodes report now, apart from the changes of this run', async () => {
   const { harness, resume, scopes, signature } = await createPausedRun();
-  await harness.record({ type: 'loan.taken', loan: { kind: 'noout', node: 'pve2' } });
+  await harness.record({ type: 'change.made', change: { kind: 'noout', node: 'pve2' } });
   assert.deepEqual(
     resume(clock.id, link.id),
     [clock, link].map((finding) => ({ ...finding, ...signature, atMs: harness.clock.now() })),
   );
-  assert.deepEqual(scopes, [{ run: '20260301-0400-0a84', loans: [{ kind: 'noout', node: 'pve2' }], only: [] }]);
+  assert.deepEqual(scopes, [{ run: '20260301-0400-0a84', temporaryChanges: [{ kind: 'noout', node: 'pve2' }], only: [] }]);
 });
 
 test('keeps earlier acceptances, and records nothing if none is added', async () => {

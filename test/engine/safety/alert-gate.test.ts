@@ -56,7 +56,7 @@ for (const [subject, change, whileDown] of silenced)
     const startsAtMs = harness.clock.now();
     alertmanager.silences.push({ id: 's1', matchers, createdBy: 'proxroll', comment: 'c', startsAtMs, endsAtMs: startsAtMs + 600_000 });
     const silence = { kind: 'silence', node: 'pve1', subject, turn: 'pve2', server, silences: [{ comment: 'c', matchers }] } as const;
-    await harness.record({ type: 'loan.taken', loan: change }, { type: 'loan.taken', loan: silence });
+    await harness.record({ type: 'change.made', change }, { type: 'change.made', change: silence });
     alertmanager.setFiring('DiskFull', 'nas', true);
     assert.deepEqual(await judge(), ['alert 45', whileDown]);
   });
@@ -64,15 +64,15 @@ for (const [subject, change, whileDown] of silenced)
 const changes: readonly (readonly [title: string, TemporaryChange, nodes: readonly string[]])[] = [
   ['a stopped guest', { kind: 'guest-stopped', ...guest }, ['pve2']],
   ['a guest that HA has stopped', { kind: 'ha-stopped', ...guest, requested: 'started' }, ['pve2']],
-  ['a guest that was stopped because pve3 serves its disks', { kind: 'guest-stopped', ...guest, sake: 'pve3' }, ['pve2', 'pve3']],
+  ['a guest that was stopped because pve3 serves its disks', { kind: 'guest-stopped', ...guest, onBehalfOf: 'pve3' }, ['pve2', 'pve3']],
   ['a guest that keeps running until the reboot', { kind: 'guest-left', ...guest }, []],
   ['a migrated guest', { kind: 'guest-moved', ...guest, to: 'pve3' }, []],
   ['HA maintenance', { kind: 'ha-maintenance', node: 'pve2' }, []],
 ];
-for (const [title, loan, nodes] of changes)
+for (const [title, change, nodes] of changes)
   test(`counts ${title} as an outage for: ${nodes.join(', ') || 'no node'}`, async () => {
     const harness = await EngineHarness.create();
-    await harness.record({ type: 'loan.taken', loan });
+    await harness.record({ type: 'change.made', change });
     assert.deepEqual(
       ['pve1', 'pve2', 'pve3'].filter((node) => areGuestsDownForNode(node, harness.context)),
       nodes,

@@ -51,8 +51,8 @@ const machineStep = (kind: string, more: object = {}): MachineStep => ({
 });
 const dnsStep = (kind: string): MachineStep => machineStep(kind, { node: dns, guest: { vmid: 120, kind: 'lxc' } });
 const stopped = (vmid: number, title: string): RunEvent => ({
-  type: 'loan.taken',
-  loan: { kind: 'guest-stopped', vmid, guest: 'qemu', title, home: 'pve2' },
+  type: 'change.made',
+  change: { kind: 'guest-stopped', vmid, guest: 'qemu', title, home: 'pve2' },
 });
 const done = (node: string, more: object = {}): RunEvent => ({ type: 'node.done', node, packages: 0, rebooted: false, left: [], ...more });
 
@@ -82,8 +82,8 @@ async function createRun(config: object, fault: GuestListFault = (guests) => gue
 function takeActions({ events }: EngineHarness): readonly string[] {
   return events.splice(0).flatMap((event) => {
     if (event.type === 'hook.started') return [`${event.phase} ${event.subject.title} ${event.outcome ?? ''}`.trim()];
-    if (event.type !== 'loan.taken' && event.type !== 'loan.returned') return [];
-    return event.loan.kind === 'silence' ? [`${event.type === 'loan.taken' ? 'silence' : 'unsilence'} ${event.loan.subject}`] : [];
+    if (event.type !== 'change.made' && event.type !== 'change.reverted') return [];
+    return event.change.kind === 'silence' ? [`${event.type === 'change.made' ? 'silence' : 'unsilence'} ${event.change.subject}`] : [];
   });
 }
 

@@ -190,7 +190,10 @@ test('a guest that was accepted as down has recovered only if it passes its own 
 
 test('any other guest has recovered unless the run has yet to start it', async () => {
   const harness = await createRun();
-  await harness.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid: 120, guest: 'qemu', title: shop.title, home: 'pve2' } });
+  await harness.record({
+    type: 'change.made',
+    change: { kind: 'guest-stopped', vmid: 120, guest: 'qemu', title: shop.title, home: 'pve2' },
+  });
   assert.deepEqual(await harness.drive(Promise.all([120, 121].map((vmid) => hasGuestRecovered(vmid, harness.context)))), [false, true]);
 });
 

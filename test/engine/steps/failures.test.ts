@@ -80,9 +80,9 @@ test('names the guests that stay down while the process is stopped', async () =>
   const harness = await EngineHarness.create();
   const guest = { guest: 'qemu', home: 'pve2' } as const;
   await harness.record(
-    { type: 'loan.taken', loan: { ...guest, kind: 'guest-stopped', vmid: 101, title: 'vm 101' } },
-    { type: 'loan.taken', loan: { ...guest, kind: 'guest-moved', vmid: 102, title: 'vm 102', to: 'pve3' } },
-    { type: 'loan.taken', loan: { ...guest, kind: 'guest-stopped', vmid: 103, title: 'vm 103' } },
+    { type: 'change.made', change: { ...guest, kind: 'guest-stopped', vmid: 101, title: 'vm 101' } },
+    { type: 'change.made', change: { ...guest, kind: 'guest-moved', vmid: 102, title: 'vm 102', to: 'pve3' } },
+    { type: 'change.made', change: { ...guest, kind: 'guest-stopped', vmid: 103, title: 'vm 103' } },
   );
   const pause = convertErrorToPause(new ProcessStoppedError(nodeStep('drain')), harness.context);
   assert.match(pause?.reason.seen ?? '', /; stopped until the run continues: vm 101, vm 103$/);

@@ -62,7 +62,7 @@ async function largeReport(): Promise<RunReport> {
     ...report,
     nodes: again(report.nodes, 16, (node, index) => ({ ...node, node: `pve${index + 1}` })),
     guests: again(report.guests, 300, (guest, index) => ({ ...guest, vmid: 100 + index, title: `vm ${100 + index} (web${index})` })),
-    loans: again(report.loans, 300, (temporaryChange) => temporaryChange),
+    temporaryChanges: again(report.temporaryChanges, 300, (temporaryChange) => temporaryChange),
     findings: again(report.findings, 100, (finding, index) => ({ ...finding, subject: `pve${(index % 16) + 1}` })),
   };
 }

@@ -53,7 +53,7 @@ test('escapes all external text on the page', () => {
     [402, { type: 'warned', subject: hostile, what: hostile, next: hostile }],
     [403, { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: hostile, from: hostile, to: hostile, how: 'live-migration' }],
     [404, { type: 'guest.stays', vmid: 7, title: hostile, on: hostile, detail: hostile }],
-    [405, { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: hostile } }],
+    [405, { type: 'change.made', change: { kind: 'ha-maintenance', node: hostile } }],
     [406, { type: 'run.paused', code: 'host.silent', what: hostile, seen: hostile, next: hostile }],
   ];
   const text = page(reported);

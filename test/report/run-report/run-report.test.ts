@@ -185,7 +185,7 @@ test('does not count a guest as away while its migration is only starting', () =
   assert.ok(guest !== undefined);
   assert.equal(formatGuestLocation(guest), 'migrating from pve2 to pve3');
   assert.match(formatRunStatus(toRunState(leaving), at(30), wide), /vm 101 \(db\) is migrating from pve2 to pve3\n/);
-  assert.match(report(leaving).loans.at(-1)?.what ?? '', /is migrating/);
+  assert.match(report(leaving).temporaryChanges.at(-1)?.what ?? '', /is migrating/);
 });
 
 test('picks the longest migration of a node from evacuations, not from returns', () => {
@@ -252,7 +252,7 @@ test('gives no duration or speed for a migration that ended during a pause', () 
 test('lists stopped guests first in the report and message of a paused run', () => {
   const stopped = { vmid: 9, guest: 'qemu', title: 'vm 9 (license)', home: 'pve2' } as const;
   const shutdown: readonly TimedEvent[] = [
-    [70, { type: 'loan.taken', loan: { kind: 'guest-stopped', ...stopped } }],
+    [70, { type: 'change.made', change: { kind: 'guest-stopped', ...stopped } }],
     [70, { type: 'guest.leaving', vmid: 9, kind: 'qemu', title: 'vm 9 (license)', from: 'pve2', to: 'pve2', how: 'shutdown' }],
     [79, { type: 'guest.arrived', vmid: 9, title: 'vm 9 (license)', on: 'pve2', tookMs: 9000 }],
   ];
@@ -311,10 +311,10 @@ test('shows every migration of a guest and its maximum downtime', () => {
 
 test('shows the undo command of an active temporary change and the time of an undone one', () => {
   const paused = report(untilPaused);
-  assert.equal(paused.totals.loansOut, 2);
-  assert.match(paused.loans[0]?.byHand ?? '', /node-maintenance disable pve2/);
+  assert.equal(paused.totals.unrevertedChanges, 2);
+  assert.match(paused.temporaryChanges[0]?.byHand ?? '', /node-maintenance disable pve2/);
   assert.deepEqual(
-    report(untilFinished).loans.map((temporaryChange) => [temporaryChange.returnedAtMs, temporaryChange.byHand]),
+    report(untilFinished).temporaryChanges.map((temporaryChange) => [temporaryChange.returnedAtMs, temporaryChange.byHand]),
     [
       [at(360), undefined],
       [at(400), undefined],
@@ -368,17 +368,17 @@ test('uses the findings of the check that the plan was based on', () => {
 });
 
 test('does not report a reboot that was called off after its OSDs had stopped', () => {
-  const loan = { kind: 'osds-stopped', node: 'pve2', osds: [2, 3], bootId: 'b2' } as const;
+  const change = { kind: 'osds-stopped', node: 'pve2', osds: [2, 3], bootId: 'b2' } as const;
   const calledOff: readonly TimedEvent[] = [
     ...untilReboot,
-    [201, { type: 'loan.taken', loan }],
-    [210, { type: 'loan.returned', loan, rebootCalledOff: true }],
+    [201, { type: 'change.made', change }],
+    [210, { type: 'change.reverted', change, rebootCalledOff: true }],
   ];
   const cancel: TimedEvent = [400, { type: 'run.abandoned', outstanding: [] }];
   const cancelled = report([...calledOff, cancel]);
   assert.equal(cancelled.totals.reboots, 0);
   assert.match(formatRunReport(cancelled, wide), /pve2 +stopped at reboot, 3 of 7 steps done, packages installed, not rebooted\n/);
-  const retried = report([...calledOff, [300, resumed], [310, { type: 'loan.taken', loan }], cancel]);
+  const retried = report([...calledOff, [300, resumed], [310, { type: 'change.made', change }], cancel]);
   assert.match(formatRunReport(retried, wide), /pve2 +stopped at reboot, .*, not back from its reboot as of 04:06\n/);
 });
 

@@ -107,8 +107,8 @@ test("a container that stops after an operator's migration has failed is the ope
 test('invariant 7 accepts a change that a cancelled run has left only if that run listed it', () => {
   const judgeLeftover = (outstanding: readonly string[]) => {
     const change: RunEvent = {
-      type: 'loan.taken',
-      loan: { kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1' },
+      type: 'change.made',
+      change: { kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1' },
     };
     const events: readonly RunEvent[] = [
       change,

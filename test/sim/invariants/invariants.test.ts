@@ -10,6 +10,7 @@ import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { fiveNodeWorld, threeNodeWorld } from '../../../sim/world/presets.ts';
 import { createTestWorld } from '../test-world.ts';
 import type { TestWorld } from '../test-world.ts';
+import { toStoredEvent } from '../../../src/model/stored-names.ts';
 
 type JournalEvent = RunHistory['journal'][number]['event'];
 
@@ -117,7 +118,7 @@ const planted: readonly Planted[] = [
     invariant: 7,
     journal: [
       ...output,
-      { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } as Extract<JournalEvent, { type: 'loan.taken' }>['loan'] },
+      { type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1' } as Extract<JournalEvent, { type: 'change.made' }>['change'] },
     ],
   },
   { bug: 'calling a node patched that is not', invariant: 8, journal: [...output, finished] },
@@ -192,7 +193,7 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): RunHistory {
       by: 'pve1',
       text: journal
         .filter((_event, index) => index !== unwritten)
-        .map((event) => JSON.stringify(event))
+        .map((event) => JSON.stringify(toStoredEvent(event)))
         .join('\n'),
     },
   };
@@ -235,8 +236,8 @@ test('never lets a consumer lose a slow storage server, however long the run has
   ];
   const request: JournalEvent = { type: 'guest.leaving', ...server, kind: 'qemu', from: 'pve1', to: 'pve1', how: 'shutdown' };
   const timeout: JournalEvent = {
-    type: 'loan.taken',
-    loan: { kind: 'guest-stopped', ...server, guest: 'qemu', home: 'pve1', askedAtMs: 0 },
+    type: 'change.made',
+    change: { kind: 'guest-stopped', ...server, guest: 'qemu', home: 'pve1', askedAtMs: 0 },
   };
   // The server stops one minute after the consumer has started.
   const findViolation = (consumerStartMin: number, journal: readonly JournalEvent[]) => {
@@ -280,7 +281,7 @@ test("excuses a restart migration only if an operator's move or HA maintenance c
   assert.equal(isBlamed([maintenance, ...interruptOn('pve1'), ...migrate('pve1', 'pve2'), ...interruptOn('pve2')]), false);
   assert.equal(isBlamed([maintenance, ...interruptOn('pve2')]), true);
   assert.equal(
-    isBlamed([maintenance, ...interruptOn('pve1')], [{ type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } }]),
+    isBlamed([maintenance, ...interruptOn('pve1')], [{ type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1' } }]),
     true,
   );
 });

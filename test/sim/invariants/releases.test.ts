@@ -8,7 +8,7 @@ import { createTestWorld } from '../test-world.ts';
 
 type JournalEvent = TimedJournalEvent['event'];
 
-const maintenance: JournalEvent = { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } };
+const maintenance: JournalEvent = { type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1' } };
 const drained: JournalEvent = { type: 'step.done', step: 'pve/pve1/drain', how: 'ran', tookMs: 1000 };
 const booted: WorldEvent = { type: 'node.up', node: 'pve1', bootId: 'second', kernel: '6.8.12-15-pve', fallback: '6.8.12-15-pve' };
 const move = (vmid: number, from: string, to: string): WorldEvent => ({ type: 'migration.started', vmid, title: `vm ${vmid}`, from, to });

@@ -40,7 +40,7 @@ for (const [title, given, expected] of [
 
 const paused = toRunState(untilPaused);
 const pause = { atMs: 0, what: '', seen: '', next: '' };
-const onPve1 = { plan: { ...empty, tracks: [track('pve1')] }, loans: [], guests: [] };
+const onPve1 = { plan: { ...empty, tracks: [track('pve1')] }, temporaryChanges: [], guests: [] };
 const withGuests = (...guests: readonly number[]) => ({ nodes: ['pve1'], guests, patchedGuests: [] });
 
 for (const [title, state, expected] of [
@@ -49,7 +49,7 @@ for (const [title, state, expected] of [
   ['a run whose plan is from an earlier release', { ...onPve1, plan: buildTestPlan() }, 'cluster'],
   ['a run that has touched nothing yet', onPve1, withGuests()],
   ['a run that has moved guests beyond its plan', { ...onPve1, guests: paused.guests }, withGuests(101, 200)],
-  ['a run with temporary changes', { ...onPve1, loans: paused.loans }, withGuests(101)],
+  ['a run with temporary changes', { ...onPve1, temporaryChanges: paused.temporaryChanges }, withGuests(101)],
   ['a pause that accepts a stopped guest', { ...onPve1, paused: { ...pause, code: 'guest.lost', guestsDown: [500] } }, withGuests(500)],
   ['a run that will make a new plan', { ...onPve1, paused: { ...pause, code: 'window.closed' } }, 'cluster'],
   ['a run that keeps its approved plan', { ...onPve1, approved: 'abc', paused: { ...pause, code: 'window.closed' } }, withGuests()],

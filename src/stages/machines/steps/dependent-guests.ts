@@ -50,7 +50,9 @@ async function readUnplannedDependants(step: MachineStep, context: RunContext): 
 }
 
 function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {
-  return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
+  return context
+    .state()
+    .temporaryChanges.flatMap((change) => (change.kind === 'guest-stopped' && change.onBehalfOf === node ? [change] : []));
 }
 
 export const shutDownDependentGuestsHandler = defineMachineStep(

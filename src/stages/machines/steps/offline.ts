@@ -16,13 +16,13 @@ import { readGuestsStoredOnMachine } from '../../os-patching/steps/dependencies.
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
 function findOfflineChange({ node }: MachineStep, context: RunContext): OfflineChange | undefined {
-  return context.state().loans.find((change): change is OfflineChange => change.kind === 'closed' && change.node === node);
+  return context.state().temporaryChanges.find((change): change is OfflineChange => change.kind === 'closed' && change.node === node);
 }
 
 async function readServices(step: MachineStep, context: RunContext) {
   return getStorageServerDriver(step, context).readServices(
     getHostShell(context, step.node),
-    findOfflineChange(step, context)?.doors ?? [],
+    findOfflineChange(step, context)?.offlineServices ?? [],
   );
 }
 
@@ -40,7 +40,7 @@ export const bringStorageServerOnlineHandler = defineMachineStep(
       const { offline } = await readServices(step, context);
       if (offline.length > 0) return { yes: false, seen: `${offline.join(', ')} is still offline`, again: true };
       const change = findOfflineChange(step, context);
-      if (change !== undefined) await context.record({ type: 'loan.returned', loan: change });
+      if (change !== undefined) await context.record({ type: 'change.reverted', change });
       return { yes: true };
     },
     onTimeout: createPauseOnTimeoutHandler(
@@ -62,7 +62,7 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
       // Stopping Samba cuts its writers off, so they are checked at the last moment.
       const activities = await listStorageServerActivities(step, context);
       if (activities.length > 0) throw new StepNotAllowedError(formatStorageServerActivities(activities));
-      const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
+      const offlineServices = [...new Set([...(findOfflineChange(step, context)?.offlineServices ?? []), ...online])];
       const back = createMachineStep(
         getStepStageName(step),
         step.node,
@@ -71,13 +71,13 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
         'undoing a temporary change',
       );
       await context.record({
-        type: 'loan.taken',
-        loan: {
+        type: 'change.made',
+        change: {
           kind: 'closed',
           node: step.node,
-          doors,
-          text: server.describeOffline(doors, step.node),
-          byHand: doors.map((service) => server.bringOnline(service).argv.join(' ')).join('; '),
+          offlineServices,
+          text: server.describeOffline(offlineServices, step.node),
+          byHand: offlineServices.map((service) => server.bringOnline(service).argv.join(' ')).join('; '),
           back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });

@@ -121,5 +121,5 @@ export function getRollbackProgress({ perRun }: RunContext): Map<StepId, 'first-
 export async function recordUnfinishedRollback(step: MachineStep, snapshot: string | undefined, context: RunContext): Promise<void> {
   const change = buildStoppedChange(locateStepGuest(step, context));
   if (findUnfinishedRollback(context.state(), change.vmid) === snapshot) return;
-  await context.record({ type: 'loan.taken', loan: { ...change, ...omitUndefined({ rollbackTo: snapshot }) } });
+  await context.record({ type: 'change.made', change: { ...change, ...omitUndefined({ rollbackTo: snapshot }) } });
 }

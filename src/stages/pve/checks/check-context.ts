@@ -10,26 +10,26 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 export type PreflightScope =
   /**
-   * The scope for checks at the start of a run, before anything is changed. If the run already exists, `run` is its ID and `loans` lists
-   * its temporary changes, so that the run's own lock and changes are not reported as problems. `only` lists the nodes that the user
-   * requested; an empty list means all nodes. `refreshed` is true once all package lists are up to date.
+   * The scope for checks at the start of a run, before anything is changed. If the run already exists, `run` is its ID and
+   * `temporaryChanges` lists its temporary changes, so that the run's own lock and changes are not reported as problems. `only` lists the
+   * nodes that the user requested; an empty list means all nodes. `refreshed` is true once all package lists are up to date.
    */
   | {
       readonly when: 'start';
       readonly run?: string;
-      readonly loans?: readonly TemporaryChange[];
+      readonly temporaryChanges?: readonly TemporaryChange[];
       readonly only?: readonly string[];
       readonly refreshed?: boolean;
     }
   /**
-   * The scope for checks just before one node is patched. `loans` lists the run's own temporary changes, so that they are not reported as
-   * problems.
+   * The scope for checks just before one node is patched. `temporaryChanges` lists the run's own temporary changes, so that they are not
+   * reported as problems.
    */
   | {
       readonly when: 'before-node';
       readonly node: string;
       readonly run: string;
-      readonly loans: readonly TemporaryChange[];
+      readonly temporaryChanges: readonly TemporaryChange[];
       /** True if the node is about to reboot. The checks then also consider guests that may be migrating to the node. */
       readonly reboots?: true;
     };
@@ -78,7 +78,7 @@ export interface ClusterChangesOwnedByRun {
 export function createPreflightContext(cluster: ClusterState, config: Config, scope: PreflightScope): PreflightContext {
   const inQuestion = cluster.nodes.filter((node) => isInScope(node, config, scope));
   const evacuated = new Map(inQuestion.map((node) => [node.name, willBeEvacuated(node, cluster, config, scope)]));
-  const temporaryChanges = scope.loans ?? [];
+  const temporaryChanges = scope.temporaryChanges ?? [];
   return {
     cluster,
     config,

@@ -64,7 +64,7 @@ export function servesBackupsOrFiles(guest: GuestFacts, cluster: ClusterState, c
 
 function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
   const state = context.state();
-  return listMovesOfGuest(state, vmid).length > 0 || state.loans.some((change) => 'vmid' in change && change.vmid === vmid);
+  return listMovesOfGuest(state, vmid).length > 0 || state.temporaryChanges.some((change) => 'vmid' in change && change.vmid === vmid);
 }
 
 /**
@@ -122,14 +122,14 @@ function isMovedRegardlessOfStep(guest: GuestFacts, { kind, node }: Step, cluste
   const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
   if (kind === 'maintenance-on') return service?.target !== undefined;
   const failsBack = service?.maintenanceNode === node && service.failback !== false;
-  return !failsBack && context.state().loans.some((change) => change.kind === 'ha-moved' && change.vmid === guest.vmid);
+  return !failsBack && context.state().temporaryChanges.some((change) => change.kind === 'ha-moved' && change.vmid === guest.vmid);
 }
 
 /** If the end of a node's HA maintenance has to wait, the node's turn first tries once to start the guests that were stopped on it. */
 function listVmidsStartedBeforeStep({ id, node }: Step, context: RunContext): readonly number[] {
   if (id !== buildNodeStepId(node, 'maintenance-off')) return [];
   const state = context.state();
-  return state.loans
+  return state.temporaryChanges
     .flatMap((change) => ((change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === node ? [change.vmid] : []))
     .filter((vmid) => listMovesOfGuest(state, vmid).at(-1)?.how !== 'start');
 }

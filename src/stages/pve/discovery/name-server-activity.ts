@@ -131,9 +131,9 @@ function getActivity(
   if (starting.includes(guest.vmid)) return 'awaiting-start';
   // A drain journals a guest as stopped during an offline move too, and it starts such a guest again by itself.
   if (last !== undefined && (last.how === 'halt' || last.how === 'offline-migration') && last.end === 'arrived') return 'awaiting-start';
-  if (listVmidsAwaitingStart(state.loans).includes(guest.vmid) && last?.how !== 'start') return isOptional ? 'stranded' : 'none';
+  if (listVmidsAwaitingStart(state.temporaryChanges).includes(guest.vmid) && last?.how !== 'start') return isOptional ? 'stranded' : 'none';
   if (last?.how === 'start' && last.end === 'stayed' && isOptional) return 'stranded';
-  const wasRestored = state.returned.some(({ loan: change }) => change.vmid === guest.vmid);
+  const wasRestored = state.returned.some(({ change }) => change.vmid === guest.vmid);
   return last !== undefined || wasRestored || guest.ha?.requested === 'started' ? 'restarted' : 'none';
 }
 
@@ -148,7 +148,8 @@ function isBeingRestartedByHa(
   const requestedAtMs = getWatch(context).haMoveRequestedAtMs.get(guest.vmid) ?? Number.NEGATIVE_INFINITY;
   if (service.target !== undefined || context.runtime.ports.clock.elapsed() - requestedAtMs < haQueueDelayMs) return true;
   const isInMaintenance = (node: string) =>
-    node !== leavingMaintenance && context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+    node !== leavingMaintenance &&
+    context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (isInMaintenance(service.node)) return true;
   const { maintenanceNode } = service;
   if (maintenanceNode === undefined || maintenanceNode === service.node || service.failback === false) return false;

@@ -103,14 +103,14 @@ export function startOperation(guest: GuestFacts, how: GuestOperation, to = gues
 }
 
 export function recordChange(change: TemporaryGuestChange): GuestAction {
-  return { kind: 'journal', event: { type: 'loan.taken', loan: change } };
+  return { kind: 'journal', event: { type: 'change.made', change } };
 }
 
 export function closeChange(
   change: TemporaryGuestChange,
-  details: Pick<RunEventPayload<'loan.returned'>, 'detail' | 'gone' | 'staysOn'>,
+  details: Pick<RunEventPayload<'change.reverted'>, 'detail' | 'gone' | 'staysOn'>,
 ): GuestAction {
-  return { kind: 'journal', event: { type: 'loan.returned', loan: change, ...details } };
+  return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }
 
 export function warn(subject: string, what: string, next: string): GuestAction {

@@ -148,7 +148,7 @@ function isBeforeLastPause(move: GuestMove | undefined, { run: { paused }, timel
 /** Waiting for a storage server prolongs no downtime, because its consumers cannot run without it anyway. */
 function wouldProlongDowntime({ vmid, from }: GuestMove, situation: Situation): boolean {
   if (findStorageServer(vmid, situation) !== undefined) return false;
-  return situation.run.loans.some((change) => {
+  return situation.run.temporaryChanges.some((change) => {
     if (change.kind !== 'guest-stopped' || change.home !== from || change.vmid === vmid) return false;
     const last = listMovesOfGuest(situation.run, change.vmid).at(-1);
     return last?.how === 'shutdown' && last.end === 'arrived';

@@ -135,14 +135,19 @@ function getHome({ vmid, node }: GuestFacts, { run }: Situation): string {
 function recordShutdown(guest: GuestFacts, home: string, { run }: Situation, forNode?: string): readonly GuestAction[] {
   const change = findGuestChange(run, guest.vmid);
   if ((change?.kind === 'guest-stopped' || change?.kind === 'ha-stopped') && change.home === home) return [];
-  return [recordChange({ kind: 'guest-stopped', ...identifyGuest(guest, home), ...omitUndefined({ sake: forNode }) })];
+  return [recordChange({ kind: 'guest-stopped', ...identifyGuest(guest, home), ...omitUndefined({ onBehalfOf: forNode }) })];
 }
 
 /** @param forNode - The node for whose guests the move frees capacity, if that is its purpose. */
 function recordMove(guest: GuestFacts, to: string, situation: Situation, forNode?: string): readonly GuestAction[] {
   if (!situation.config.return_guests) return [];
   return [
-    recordChange({ kind: 'guest-moved', ...identifyGuest(guest, getHome(guest, situation)), to, ...omitUndefined({ sake: forNode }) }),
+    recordChange({
+      kind: 'guest-moved',
+      ...identifyGuest(guest, getHome(guest, situation)),
+      to,
+      ...omitUndefined({ onBehalfOf: forNode }),
+    }),
   ];
 }
 

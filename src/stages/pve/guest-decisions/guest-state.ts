@@ -42,7 +42,7 @@ export type GuestState =
   | { readonly state: 'operating'; readonly operation: GuestMove };
 
 export interface GuestJournal {
-  readonly run: Pick<RunState, 'guests' | 'loans' | 'loanedAtMs' | 'steps'>;
+  readonly run: Pick<RunState, 'guests' | 'temporaryChanges' | 'changedAtMs' | 'steps'>;
   readonly timeline: Timeline;
 }
 
@@ -60,12 +60,12 @@ export function deriveGuestState(journal: GuestJournal, vmid: number): GuestStat
 }
 
 /** Returns what the run has to undo for the guest. */
-export function findGuestChange({ loans }: Pick<RunState, 'loans'>, vmid: number): TemporaryGuestChange | undefined {
-  return loans.find((change): change is TemporaryGuestChange => 'vmid' in change && change.vmid === vmid);
+export function findGuestChange({ temporaryChanges }: Pick<RunState, 'temporaryChanges'>, vmid: number): TemporaryGuestChange | undefined {
+  return temporaryChanges.find((change): change is TemporaryGuestChange => 'vmid' in change && change.vmid === vmid);
 }
 
 /** Returns the snapshot of the guest's rollback, if that has begun and is not known to have completed. */
-export function findUnfinishedRollback(run: Pick<RunState, 'loans'>, vmid: number): string | undefined {
+export function findUnfinishedRollback(run: Pick<RunState, 'temporaryChanges'>, vmid: number): string | undefined {
   const change = findGuestChange(run, vmid);
   return change?.kind === 'guest-stopped' ? change.rollbackTo : undefined;
 }
@@ -107,7 +107,7 @@ function findRequestInChange(
   { run, timeline }: GuestJournal,
 ): ShutdownRequest | undefined {
   if (change?.kind !== 'guest-stopped') return undefined;
-  const requestedAtMs = change.askedAtMs ?? run.loanedAtMs[getTemporaryChangeId(change)] ?? 0;
+  const requestedAtMs = change.askedAtMs ?? run.changedAtMs[getTemporaryChangeId(change)] ?? 0;
   if (last !== undefined && isAtOrAfter(timeline, last.startedAtMs, requestedAtMs)) return undefined;
   return { requestedAtMs, node: change.home, wasDelivered: true };
 }
@@ -123,7 +123,7 @@ function findRequestInOperations(moves: readonly GuestMove[], change: TemporaryG
 
 /** A step that empties a node only completes once the node's guests, and the consumers of its storage, have stopped or left. */
 function wasNodeEmptiedSince({ startedAtMs, from }: GuestMove, change: TemporaryGuestChange, { run, timeline }: GuestJournal): boolean {
-  const node = (change.kind === 'guest-stopped' ? change.sake : undefined) ?? from;
+  const node = (change.kind === 'guest-stopped' ? change.onBehalfOf : undefined) ?? from;
   return (['drain', 'stop-guests'] as const).some((kind) => {
     const state = run.steps.get(buildNodeStepId(node, kind));
     return state?.status === 'done' && isAtOrAfter(timeline, state.endedAtMs, startedAtMs) && !('sparesStopped' in state.step);

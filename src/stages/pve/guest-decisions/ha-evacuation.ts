@@ -30,8 +30,8 @@ export function buildStepResult(node: string, { run, observed }: Situation): Ext
   return managed.length === 0 ? { yes: true } : { yes: true, managed };
 }
 
-export function hasOwnHaMaintenance(node: string, { loans }: Pick<RunState, 'loans'>): boolean {
-  return loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+export function hasOwnHaMaintenance(node: string, { temporaryChanges }: Pick<RunState, 'temporaryChanges'>): boolean {
+  return temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
 }
 
 export function findHaNode(node: string, { ha }: ClusterState): Extract<HaFacts, { kind: 'used' }>['nodes'][string] | undefined {

@@ -57,7 +57,7 @@ export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, clu
 }
 
 function listStoppedConsumers(server: GuestFacts, { run, cachedCluster }: Situation): readonly GuestFacts[] {
-  const stopped = listVmidsAwaitingStart(run.loans);
+  const stopped = listVmidsAwaitingStart(run.temporaryChanges);
   return valueOrDefault(cachedCluster.guests, []).filter(
     (guest) => stopped.includes(guest.vmid) && usesStorageOfGuest(guest, server, cachedCluster),
   );

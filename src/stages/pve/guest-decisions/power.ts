@@ -45,7 +45,10 @@ function decideRequest(goal: PowerGoal, situation: Situation): readonly GuestAct
     case 'stopped-for-server':
       return goal.guests
         .filter((guest) => !isStopped(guest, situation))
-        .flatMap((guest) => [recordChange({ ...buildStoppedChange(guest), sake: goal.server }), startJob(guest, 'shutdown', situation)]);
+        .flatMap((guest) => [
+          recordChange({ ...buildStoppedChange(guest), onBehalfOf: goal.server }),
+          startJob(guest, 'shutdown', situation),
+        ]);
     case 'stopped-for-rollback':
       return [
         recordChange(buildStoppedChange(goal.guest)),

@@ -125,9 +125,10 @@ export function listCapacityObstaclesToGuestReturn(
  * Returns the VMIDs of the guests that belong on the node: those that ran there when the plan was made or were moved off it later. Guests
  * that the run had temporarily moved there from another node are excluded.
  */
-function getResidentVmids(node: string, { plan, guests, loans }: RunState): ReadonlySet<number> {
+function getResidentVmids(node: string, { plan, guests, temporaryChanges }: RunState): ReadonlySet<number> {
   const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
-  const isVisitor = (vmid: number): boolean => loans.some((change) => 'vmid' in change && change.vmid === vmid && change.home !== node);
+  const isVisitor = (vmid: number): boolean =>
+    temporaryChanges.some((change) => 'vmid' in change && change.vmid === vmid && change.home !== node);
   const sent = guests.filter(({ from, vmid }) => from === node && !isVisitor(vmid));
   return new Set([...planned, ...sent].map(({ vmid }) => vmid));
 }

@@ -183,7 +183,7 @@ function waitForStorage(
   if (!needsUnavailableSharedStorage(guest, cluster)) return undefined;
   if (!isBlockedFor(situation, guest.vmid, storageTimeoutMs)) return markBlocked(situation, guest.vmid);
   // A start cannot succeed while the node that serves the storage is offline, and its error would not name that node.
-  const host = cluster.nodes.find(({ name, online }) => 'sake' in change && name === change.sake && !online);
+  const host = cluster.nodes.find(({ name, online }) => 'onBehalfOf' in change && name === change.onBehalfOf && !online);
   if (host === undefined) return undefined;
   const why = `its disks are served from ${host.name}, which is offline`;
   const precondition = `bring ${host.name} and the storage that it serves back online`;

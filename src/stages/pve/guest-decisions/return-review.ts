@@ -32,11 +32,11 @@ export function listChangesToRevert(
   situation: Pick<Situation, 'run' | 'timeline' | 'cachedCluster'>,
 ): readonly TemporaryGuestChange[] {
   const { run, cachedCluster } = situation;
-  const changes = run.loans.filter(
-    (change): change is TemporaryGuestChange => 'vmid' in change && !isAwaitingOfflineServer(change, run.loans),
+  const changes = run.temporaryChanges.filter(
+    (change): change is TemporaryGuestChange => 'vmid' in change && !isAwaitingOfflineServer(change, run.temporaryChanges),
   );
   const own = changes.filter(
-    (change) => (vmids?.includes(change.vmid) ?? true) && (change.home === node || ('sake' in change && change.sake === node)),
+    (change) => (vmids?.includes(change.vmid) ?? true) && (change.home === node || ('onBehalfOf' in change && change.onBehalfOf === node)),
   );
   const stopped = listVmidsAwaitingStart(own);
   if (stopped.length === 0) return own;
@@ -53,7 +53,7 @@ export function listChangesToRevert(
 export function findStoppingServer(consumer: GuestFacts, situation: Situation): GuestFacts | undefined {
   const { run, observed } = situation;
   const { guests, cluster } = observed.cluster();
-  const touched = new Set([...run.guests.map(({ vmid }) => vmid), ...listVmidsAwaitingStart(run.loans)]);
+  const touched = new Set([...run.guests.map(({ vmid }) => vmid), ...listVmidsAwaitingStart(run.temporaryChanges)]);
   return guests.find((guest) => {
     if (!touched.has(guest.vmid) || !usesStorageOfGuest(consumer, guest, cluster)) return false;
     const state = deriveGuestState(situation, guest.vmid);
@@ -178,10 +178,13 @@ function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, si
   return [...removeOwnJob(guest, situation), ...(isUp(situation, guest) ? [closeChange(change, { detail: 'it is running' })] : giveUp)];
 }
 
-function keepStoppedForServerInRollback({ vmid, sake }: ChangeOf<'guest-stopped'>, { run }: Situation): readonly GuestAction[] | undefined {
-  if (!run.loans.some((other) => other.kind === 'guest-stopped' && other.title === sake && other.rollbackTo !== undefined))
+function keepStoppedForServerInRollback(
+  { vmid, onBehalfOf }: ChangeOf<'guest-stopped'>,
+  { run }: Situation,
+): readonly GuestAction[] | undefined {
+  if (!run.temporaryChanges.some((other) => other.kind === 'guest-stopped' && other.title === onBehalfOf && other.rollbackTo !== undefined))
     return undefined;
-  return [skipGuest(vmid, `its disks are on ${sake}, whose rollback did not finish`)];
+  return [skipGuest(vmid, `its disks are on ${onBehalfOf}, whose rollback did not finish`)];
 }
 
 /** Nothing releases the lock of a failed rollback, and the guest must not run on disks from different times. */

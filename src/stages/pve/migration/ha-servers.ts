@@ -74,7 +74,7 @@ async function moveAhead(
   await confirmStepAllowed(step, context);
   // A guest with failback would have returned by itself, so it returns even if other guests do not.
   if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestChange(context.state(), vmid) === undefined)
-    await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
+    await context.record({ type: 'change.made', change: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
     hasBegunToLeave(guest, (await refreshClusterState(context)).cluster)
@@ -85,7 +85,9 @@ async function moveAhead(
 
 /** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
 async function waitForEarlierMoveToEnd(node: string, context: RunContext): Promise<void> {
-  const vmids = context.state().loans.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
+  const vmids = context
+    .state()
+    .temporaryChanges.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
   if (vmids.length === 0) return;
   const poll = async (): Promise<PollResult<undefined>> => {
     const { guests } = await refreshClusterState(context);

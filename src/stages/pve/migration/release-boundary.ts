@@ -52,8 +52,8 @@ export async function assertHaFailbackAllowed(node: string, context: RunContext,
   if (failbacks.length === 0) return;
   // The status and a cancelled run print the command that ends the maintenance, which must not be offered without its precondition.
   const precondition = describeFailbackRemedy(node, failbacks, cluster);
-  if (!context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.precondition === precondition))
-    await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node, precondition } });
+  if (!context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.precondition === precondition))
+    await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, precondition } });
   throw createFailbackPause(node, failbacks, precondition, cluster);
 }
 
@@ -64,8 +64,8 @@ export function isHeldInHaMaintenance(node: string, cluster: ClusterState, conte
 }
 
 function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: boolean): NodeInMaintenance | undefined {
-  const { loans, waves, manualNode } = context.state();
-  if (!loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
+  const { temporaryChanges, waves, manualNode } = context.state();
+  if (!temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
   const version = waves.find(({ wave }) => wave === `before:${node}`)?.before?.pveVersion;
   return {
     node,

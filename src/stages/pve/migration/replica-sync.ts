@@ -63,7 +63,7 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
  * because the return step reports every guest that cannot move back.
  */
 export async function syncReplicasBeforeReturn(node: string, context: RunContext): Promise<void> {
-  const { plan, loans, guests: moves } = context.state();
+  const { plan, temporaryChanges, guests: moves } = context.state();
   const { config } = context.runtime;
   // The plan lists no guests for a node that is drained only after its upgrade.
   const planned = plan?.tracks.find((track) => track.node === node)?.guests ?? [];
@@ -73,7 +73,7 @@ export async function syncReplicasBeforeReturn(node: string, context: RunContext
   );
   // The step that moves guests back also starts the guests that were shut down. If there are such guests, the syncs are not awaited, so
   // that those guests do not stay down longer.
-  const hasStoppedGuests = loans.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
+  const hasStoppedGuests = temporaryChanges.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
   const timeoutMs = hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest);
   await syncReplicas(listStaleReplicas(returning, node, context), 'report', timeoutMs, context);
 }

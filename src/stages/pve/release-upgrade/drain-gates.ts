@@ -64,7 +64,13 @@ function checkNode(
   // The checks skip an excluded node, but this one is going to be upgraded.
   const upgradeConfig = { ...config, excluded_nodes: config.excluded_nodes.filter((name) => name !== node) };
   const atStart: PreflightScope = { when: 'start', only: [node] };
-  const atReboot: PreflightScope = { when: 'before-node', node, reboots: true, run: drain?.run ?? '', loans: drain?.changes ?? [] };
+  const atReboot: PreflightScope = {
+    when: 'before-node',
+    node,
+    reboots: true,
+    run: drain?.run ?? '',
+    temporaryChanges: drain?.changes ?? [],
+  };
   const runOnly = (names: readonly CheckName[], scope: PreflightScope) =>
     runPreflightChecks(cluster, upgradeConfig, scope).filter((finding) => isOneOf(finding, names));
   const drainFindings =

@@ -77,7 +77,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await waitForNodesOnline(context);
   await revertRemainingChanges(context);
   await waitForNodesOnline(context);
-  const balancersOn = () => planResumeLoadBalancerSteps(context.state().loans);
+  const balancersOn = () => planResumeLoadBalancerSteps(context.state().temporaryChanges);
   await runParallelStepGroup('balancer-on', balancersOn, context);
   // The steps that start the load balancers are always planned again. If the run paused during those steps, resuming has stopped the
   // balancers once more, and the completed steps would not start them.
@@ -137,7 +137,7 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   const { what, seen } = error.reason;
   const { next } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, what: `giving up on ${node} for this run: ${what} (${seen})`, next });
-  await executeRevertSteps(planRevertStepsForNode(node, context.state().loans), context);
+  await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
   await waitForRestartedGuestsOrPause(node, context);
   await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${what}`], givenUp: true });
   return true;

@@ -79,20 +79,20 @@ export async function drainAgainBeforeHandover(node: string, before: PlannedStep
  * for HA guests that the HA manager has no reason to move.
  */
 export async function restoreHaMaintenanceForDrain(node: string, context: RunContext): Promise<void> {
-  const { steps, loans } = context.state();
+  const { steps, temporaryChanges } = context.state();
   const own = [...steps.values()].filter(({ step }) => step.node === node);
   const maintenance = own.find(({ step }) => step.kind === 'maintenance-on');
   const isDraining = own.some(({ step, status }) => step.kind === 'drain' && status === 'in-flight');
-  const isInMaintenance = loans.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+  const isInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (maintenance?.status === 'done' && isDraining && !isInMaintenance) await executeRepeatedSteps(node, [maintenance.step], context);
 }
 
 function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {
-  const { steps: known, loans } = context.state();
+  const { steps: known, temporaryChanges } = context.state();
   const isSpared =
     hasGuestsLeftToShutDown(wave.steps, (step) => isStepDone(step, context)) ||
     sparesNewlyStartedGuests(findStepOfKind(wave, 'upgrade'), context);
-  const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, loans, isSpared);
+  const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, temporaryChanges, isSpared);
   const last = findStepOfKind(wave, 'stop-guests');
   const steps = isSpared ? excludeShutdownGuestsFromDrains(again) : last === undefined ? again : addGuestShutdownStepOnResume(again, last);
   return steps.filter(({ id }) => known.get(id)?.status !== 'waiting');

@@ -161,7 +161,7 @@ function getVmTitle(vmid: number, guests: readonly GuestFacts[]): string {
   return formatGuestTitle(guests.find((guest) => guest.vmid === vmid) ?? { kind: 'qemu', vmid, name: '' });
 }
 
-type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
+type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'temporaryChanges'>;
 
 /**
  * Lists the guests that are on the wrong node, stopped or deleted, each with the most likely reason.
@@ -234,10 +234,10 @@ function explainWrongNode(
     : `${planned} could not accept the guest when it had to be migrated`;
 }
 
-function explainStoppedGuest(guest: GuestFacts, { loans, warnings }: GuestHistory): string {
+function explainStoppedGuest(guest: GuestFacts, { temporaryChanges, warnings }: GuestHistory): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return `it is not running: ${stays}`;
-  const isChangedByRun = loans.some((change) => 'vmid' in change && change.vmid === guest.vmid);
+  const isChangedByRun = temporaryChanges.some((change) => 'vmid' in change && change.vmid === guest.vmid);
   return isChangedByRun
     ? 'the guest has not been started again yet'
     : 'the guest is not running: it was stopped by someone else, or shut itself down';

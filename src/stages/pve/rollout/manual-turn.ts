@@ -41,7 +41,8 @@ async function drainNode(node: string, context: RunContext, afterPause: boolean)
   const { steps } = earlier ?? (await planDrainWave(node, context));
   for (const step of steps) {
     // Guests that were restarted on other nodes are verified now, because the maintenance may last for days.
-    if (step.kind === 'manual') await waitForRestartedGuestsOrPause(node, context, listVmidsAwaitingStart(context.state().loans));
+    if (step.kind === 'manual')
+      await waitForRestartedGuestsOrPause(node, context, listVmidsAwaitingStart(context.state().temporaryChanges));
     await executeStep(step, context);
   }
 }

@@ -139,7 +139,7 @@ async function endMaintenanceAloneIfBlocked(step: Step, context: RunContext): Pr
   if (context.state().steps.get(step.id)?.status === 'done' || (await findDependencyObstacle(step, {}, context)) === undefined) return;
   const isStoppedHere = (change: TemporaryChange) =>
     (change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === step.node;
-  await revertTemporaryChanges(context.state().loans.filter(isStoppedHere), context);
+  await revertTemporaryChanges(context.state().temporaryChanges.filter(isStoppedHere), context);
   await executeStep(step, context);
 }
 

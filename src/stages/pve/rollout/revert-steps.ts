@@ -21,16 +21,18 @@ import { isTakenDownByRun } from '../guest-decisions/guest-state.ts';
 export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean, timeline: Timeline): readonly Step[] {
   // Someone may be working on a drained node, so its guests stay away, and load balancers must not move any guest onto it.
   if (findDrainedNode(state) !== undefined) return [];
-  const loans = listChangesToRevertAtPause(state, timeline);
-  const vmids = loans.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
-  const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
+  const temporaryChanges = listChangesToRevertAtPause(state, timeline);
+  const vmids = temporaryChanges.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
+  const managed = new Set(temporaryChanges.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
   const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
   // Stopped OSDs are always started again before the run pauses, unless their node is unreachable.
-  const stoppedOsds = code === 'reboot.deadline' || code === 'host.silent' ? [] : state.loans.filter(({ kind }) => kind === 'osds-stopped');
-  return planRevertSteps([...stoppedOsds, ...(code === 'asked' && isTurnInProgress(state) ? loans.filter(waits) : loans)]).map((step) =>
-    step.kind === 'return' ? { ...step, vmids } : step,
-  );
+  const stoppedOsds =
+    code === 'reboot.deadline' || code === 'host.silent' ? [] : state.temporaryChanges.filter(({ kind }) => kind === 'osds-stopped');
+  return planRevertSteps([
+    ...stoppedOsds,
+    ...(code === 'asked' && isTurnInProgress(state) ? temporaryChanges.filter(waits) : temporaryChanges),
+  ]).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
 }
 
 function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
@@ -38,16 +40,16 @@ function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
   return waves.some(({ wave }) => /^(before|after|turn):/.test(wave) && !over.has(wave.slice(wave.indexOf(':') + 1)));
 }
 
-export function planRevertStepsForNode(node: string, loans: readonly TemporaryChange[]): readonly Step[] {
+export function planRevertStepsForNode(node: string, temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   return planRevertSteps(
-    loans.filter(
+    temporaryChanges.filter(
       (change) => (('node' in change ? change.node : change.home) === node || isStoppedFor(change, node)) && !isBalancer(change),
     ),
   );
 }
 
 function isStoppedFor(change: TemporaryChange, machine: string): boolean {
-  return change.kind === 'guest-stopped' && change.sake === machine;
+  return change.kind === 'guest-stopped' && change.onBehalfOf === machine;
 }
 
 /**
@@ -55,10 +57,10 @@ function isStoppedFor(change: TemporaryChange, machine: string): boolean {
  * guest move that was interrupted by a pause, if its source node no longer needs patching.
  */
 export function planRemainingRevertSteps(state: RunState): readonly Step[] {
-  const { loans, guests } = state;
-  const remaining = loans.filter((change) => !isBalancer(change) && !isRevertedByOwnTurn(change, state));
+  const { temporaryChanges, guests } = state;
+  const remaining = temporaryChanges.filter((change) => !isBalancer(change) && !isRevertedByOwnTurn(change, state));
   const vmids = remaining.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
-  const isAll = loans.every((change) => isBalancer(change) || remaining.includes(change));
+  const isAll = temporaryChanges.every((change) => isBalancer(change) || remaining.includes(change));
   const returns = planRevertSteps(remaining).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
   const sourceNodes = new Set(guests.flatMap(({ end, from }) => (end === 'under-way' ? [from] : [])));
   const followed = [...sourceNodes]
@@ -92,14 +94,16 @@ function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone 
  * they are until the administrator decides.
  */
 function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readonly TemporaryChange[] {
-  const { loans, steps, nodesDone } = state;
+  const { temporaryChanges, steps, nodesDone } = state;
   const changing = new Set([...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.node] : [])));
   for (const { node } of nodesDone) changing.delete(node);
   const stableNodes = listStableNodes(state);
   // If an HA guest must be started again, its node's HA maintenance is ended too, because the HA manager starts no services on a node in
   // maintenance.
-  const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' && stableNodes.has(change.home) ? [change.home] : [])));
-  return loans.filter(
+  const managed = new Set(
+    temporaryChanges.flatMap((change) => (change.kind === 'ha-stopped' && stableNodes.has(change.home) ? [change.home] : [])),
+  );
+  return temporaryChanges.filter(
     (change) =>
       (change.kind === 'ha-maintenance' && managed.has(change.node)) ||
       ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && stableNodes.has(getAwaitedMachine(change))) ||
@@ -129,7 +133,7 @@ function wasRebootRefused({ id, kind }: Step, { paused }: RunState): boolean {
 
 /** Returns the machine that has to be back before the guest can start again. */
 function getAwaitedMachine(change: TemporaryGuestChange): string {
-  return (change.kind === 'guest-stopped' ? change.sake : undefined) ?? change.home;
+  return (change.kind === 'guest-stopped' ? change.onBehalfOf : undefined) ?? change.home;
 }
 
 /**
@@ -160,22 +164,22 @@ function buildRevertStepId(node: string, kind: StepKind | 'start-guests'): strin
 }
 
 /** Plans the steps that revert the given temporary changes. Guests return after their node has left HA maintenance, and start after the server that stores their disks is back online. */
-export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Step[] {
+export function planRevertSteps(temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
-  const awaitingServer = loans.filter((change) => isStoppedForOfflineServer(change, loans));
-  const nodes = (kind: TemporaryChange['kind'], among = loans.filter((change) => !awaitingServer.includes(change))) => [
+  const awaitingServer = temporaryChanges.filter((change) => isStoppedForOfflineServer(change, temporaryChanges));
+  const nodes = (kind: TemporaryChange['kind'], among = temporaryChanges.filter((change) => !awaitingServer.includes(change))) => [
     ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
   // Nodes that serve storage to stopped guests, or host a guest that does, are handled first, because nothing starts without its storage.
   const listMachines = (node: string) => [
     node,
-    ...loans.flatMap((change) => ('vmid' in change && change.home === node ? [change.title] : [])),
+    ...temporaryChanges.flatMap((change) => ('vmid' in change && change.home === node ? [change.title] : [])),
   ];
   const servesStorage = (node: string) =>
-    Number(listMachines(node).some((machine) => loans.some((change) => isStoppedFor(change, machine))));
+    Number(listMachines(node).some((machine) => temporaryChanges.some((change) => isStoppedFor(change, machine))));
   const homes = [...new Set(guests.flatMap((kind) => nodes(kind)))].sort((one, other) => servesStorage(other) - servesStorage(one));
-  const awaited = [...new Set(loans.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];
+  const awaited = [...new Set(temporaryChanges.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];
   return [
     ...awaited.map((node): Step => ({
       id: buildRevertStepId(node, 'guard-off'),
@@ -193,7 +197,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
       why,
     })),
     ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', node, why })),
-    ...loans.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
+    ...temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
     // A node may have a return step already, for example to start the server itself.
     ...nodes('guest-stopped', awaitingServer).map((node): Step => {
       return { id: buildRevertStepId(node, homes.includes(node) ? 'start-guests' : 'return'), kind: 'return', node, why };

@@ -29,13 +29,15 @@ const pollMs = 10_000;
  */
 export async function waitUntilReadyToUndrain(node: string, before: NodeHealthBaseline, context: RunContext): Promise<void> {
   await waitUntilNodeIsUp(node, context);
-  const { run, loans } = context.state();
+  const { run, temporaryChanges } = context.state();
   // The SSH check explains a refused login or a changed host key, as after a reinstallation.
   await waitForChecksToPass(
     context,
     node,
     (cluster) =>
-      runPreflightChecks(cluster, context.runtime.config, { when: 'before-node', node, run, loans }).filter(({ check }) => check === 'ssh'),
+      runPreflightChecks(cluster, context.runtime.config, { when: 'before-node', node, run, temporaryChanges }).filter(
+        ({ check }) => check === 'ssh',
+      ),
     pollMs,
   );
   const facts = getHostFacts(await waitForNodeFacts(node, context, pollMs), node);

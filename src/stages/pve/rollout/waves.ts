@@ -101,9 +101,9 @@ function buildHaRebalanceOffStep(node: string): Step {
   };
 }
 
-export function planResumeLoadBalancerSteps(loans: readonly TemporaryChange[]): readonly Step[] {
+export function planResumeLoadBalancerSteps(temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
-  return loans.flatMap((change): readonly Step[] => {
+  return temporaryChanges.flatMap((change): readonly Step[] => {
     if (change.kind === 'proxlb') return [{ id: buildNodeStepId(change.node, 'balancer-on'), kind: 'balancer-on', node: change.node, why }];
     if (change.kind !== 'rebalance') return [];
     return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', node: change.node, why }];

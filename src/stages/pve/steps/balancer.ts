@@ -11,7 +11,7 @@ import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return stopRebalancing(node, context);
-    await context.record({ type: 'loan.taken', loan: { kind: 'proxlb', node } });
+    await context.record({ type: 'change.made', change: { kind: 'proxlb', node } });
     await stopProxlb(getHostShell(context, node));
   },
   probe: async ({ node, balancer }, _remembered, context) => {
@@ -50,7 +50,7 @@ export const resumeLoadBalancerHandler: StepHandler<EnableBalancerStep> = {
     if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
     if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery)))
       return { yes: false, seen: `ProxLB is not running on ${node}` };
-    await context.record({ type: 'loan.returned', loan: { kind: 'proxlb', node } });
+    await context.record({ type: 'change.reverted', change: { kind: 'proxlb', node } });
     return { yes: true };
   },
   onTimeout: ({ node, balancer }, seen) => ({
@@ -75,7 +75,7 @@ async function stopRebalancing(node: string, context: RunContext): Promise<void>
   const crs = await readCrsSetting(context);
   if (crs === undefined || !isHaRebalanceEnabled(crs)) return;
   const change = { kind: 'rebalance', node, crs, during: withHaRebalanceDisabled(crs) } as const;
-  await context.record({ type: 'loan.taken', loan: change });
+  await context.record({ type: 'change.made', change });
   await setHaSchedulerOptions(getLocalShell(context), change.during);
 }
 
@@ -95,12 +95,12 @@ async function verifyRebalancingRestored(
       what: changed,
       next: `to restore the value from before the run: ${formatRevertCommand(change)}`,
     });
-  await context.record({ type: 'loan.returned', loan: change, ...(changed === undefined ? {} : { detail: changed }) });
+  await context.record({ type: 'change.reverted', change, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };
 }
 
 function findRebalanceChange(context: RunContext): Extract<TemporaryChange, { kind: 'rebalance' }> | undefined {
-  return context.state().loans.find((change) => change.kind === 'rebalance');
+  return context.state().temporaryChanges.find((change) => change.kind === 'rebalance');
 }
 
 async function readCrsSetting(context: RunContext): Promise<string | undefined> {

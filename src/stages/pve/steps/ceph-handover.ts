@@ -110,7 +110,7 @@ async function stopOsds(
   const { node } = step;
   const ids = osds.map(({ id }) => Number(id));
   await wrapQueryErrorAsStepNotStarted(assertOsdsSafeToStop(node, ids, context, 'reboot.unsafe'));
-  await context.record({ type: 'loan.taken', loan: { kind: 'osds-stopped', node, osds: ids, bootId } });
+  await context.record({ type: 'change.made', change: { kind: 'osds-stopped', node, osds: ids, bootId } });
   const isStopping = await warnIfItFails(node, 'stop its OSDs', () => controlCephUnits(getHostShell(context, node), 'stop', osds), context);
   let upIds: ReadonlySet<string> | undefined;
   const problem = await waitUntilNoProblem(step, osdStopTimeoutMs, context, async () => {

@@ -39,7 +39,7 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
     await assertOsdsSafeToStop(node, before.osds.map(Number), context);
     if (before.wasSet) return;
     const change = buildNooutChange(node, before);
-    await context.record({ type: 'loan.taken', loan: change });
+    await context.record({ type: 'change.made', change });
     await setCephNoout(getLocalShell(context), listNooutTargets(change), 'set');
   },
   probe: async ({ node }, before, context) => {
@@ -67,7 +67,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     const targets = listNooutTargets(change);
     if (targets.some((target) => hasNoout(osdMap, target)))
       return { yes: false, seen: `noout is still set for ${node}`, next: `ceph osd unset-group noout ${targets.join(' ')}` };
-    await context.record({ type: 'loan.returned', loan: change });
+    await context.record({ type: 'change.reverted', change });
     return { yes: true };
   },
   pollMs: 2000,
@@ -123,7 +123,7 @@ function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): Pause
 }
 
 function findNooutChange(node: string, context: RunContext): NooutChange | undefined {
-  return context.state().loans.find((change): change is NooutChange => change.kind === 'noout' && change.node === node);
+  return context.state().temporaryChanges.find((change): change is NooutChange => change.kind === 'noout' && change.node === node);
 }
 
 function buildNooutChange(node: string, { unflaggedOsds }: BeforeNoout): NooutChange {

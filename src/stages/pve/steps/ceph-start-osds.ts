@@ -32,7 +32,7 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
       }
       const { problems } = await checkCephRecovery(listOsds(change), false, context);
       if (problems.length > 0) return { yes: false, seen: problems.join('; ') };
-      await context.record({ type: 'loan.returned', loan: change, rebootCalledOff: true });
+      await context.record({ type: 'change.reverted', change, rebootCalledOff: true });
     }
     if (!awaitsRecovery) return { yes: true };
     const recovery = await checkCephRecovery([], true, context);
@@ -50,7 +50,7 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
 };
 
 export function findStoppedOsds(node: string, context: RunContext): StoppedOsds | undefined {
-  return context.state().loans.find((change): change is StoppedOsds => change.kind === 'osds-stopped' && change.node === node);
+  return context.state().temporaryChanges.find((change): change is StoppedOsds => change.kind === 'osds-stopped' && change.node === node);
 }
 
 /**
@@ -107,7 +107,7 @@ export async function tryStartingOsdsUnlessRebooting(node: string, context: RunC
  */
 export async function forgetStoppedOsdsAfterBoot(node: string, context: RunContext): Promise<void> {
   const change = findStoppedOsds(node, context);
-  if (change !== undefined) await context.record({ type: 'loan.returned', loan: change, detail: 'they start with the node' });
+  if (change !== undefined) await context.record({ type: 'change.reverted', change, detail: 'they start with the node' });
 }
 
 async function readBootPhase({ node, bootId }: StoppedOsds, context: RunContext): Promise<'running' | 'shutting-down' | 'rebooted'> {

@@ -29,7 +29,7 @@ export function withLrmBlock(drain: StepHandler<DrainStep>): StepHandler<DrainSt
  * that is offline, and lists the block as still in place.
  */
 export async function unblockLrmAfterMaintenance({ id, node }: DisableHaMaintenanceStep, context: RunContext): Promise<void> {
-  if (!isLrmBlocked(node, context.state().loans)) return;
+  if (!isLrmBlocked(node, context.state().temporaryChanges)) return;
   if (id !== buildNodeStepId(node, 'maintenance-off')) {
     const { nodes } = (await refreshClusterState(context)).cluster;
     if (!nodes.some(({ name, online }) => name === node && online)) return;
@@ -39,30 +39,30 @@ export async function unblockLrmAfterMaintenance({ id, node }: DisableHaMaintena
 
 async function unblockLrm(node: string, context: RunContext): Promise<void> {
   await unblockAndStartLrm(getHostShell(context, node));
-  await context.record({ type: 'loan.returned', loan: { kind: 'lrm-blocked', node } });
+  await context.record({ type: 'change.reverted', change: { kind: 'lrm-blocked', node } });
 }
 
 async function unblockLrmIfNeeded(node: string, context: RunContext): Promise<void> {
-  if (!isLrmBlocked(node, context.state().loans)) return;
+  if (!isLrmBlocked(node, context.state().temporaryChanges)) return;
   const ha = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   if (isLrmNeededForDrain(node, ha)) await unblockLrm(node, context);
 }
 
 /** A patch run leaves the LRM alone if only VMs could return early, because they keep running while they move. */
 async function blockLrmIfNeeded(node: string, context: RunContext): Promise<void> {
-  const { loans, manualNode } = context.state();
-  if (!loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return;
+  const { temporaryChanges, manualNode } = context.state();
+  if (!temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return;
   // A change that is already in the journal is made again, because the process that journaled it may not have got that far.
-  if (!isLrmBlocked(node, loans)) {
+  if (!isLrmBlocked(node, temporaryChanges)) {
     if (node !== manualNode && !(await mayHaRestartGuest(node, context))) return;
-    await context.record({ type: 'loan.taken', loan: { kind: 'lrm-blocked', node } });
+    await context.record({ type: 'change.made', change: { kind: 'lrm-blocked', node } });
   }
   await blockLrmStart(getHostShell(context, node), node);
 }
 
 async function mayHaRestartGuest(node: string, context: RunContext): Promise<boolean> {
   // A guest that the run has shut down is handed back to HA once the node is online. If that does not last, HA moves the guest away.
-  if (context.state().loans.some((change) => change.kind === 'ha-stopped' && change.home === node)) return true;
+  if (context.state().temporaryChanges.some((change) => change.kind === 'ha-stopped' && change.home === node)) return true;
   const { guests } = context.getClusterState();
   if (guests.known && !guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined)) return false;
   const { ha } = (await refreshClusterState(context)).cluster;

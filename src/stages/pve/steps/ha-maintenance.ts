@@ -40,7 +40,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     const away = listHaServices(cluster).filter(({ maintenanceNode }) => maintenanceNode === node);
     const movedAhead = context
       .state()
-      .loans.flatMap((change) =>
+      .temporaryChanges.flatMap((change) =>
         change.kind === 'ha-moved' && change.home === node ? getHaServiceId({ kind: change.guest, vmid: change.vmid }) : [],
       );
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid), ...movedAhead])] });
@@ -55,7 +55,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await confirmStepAllowed(step, context);
-    await context.record({ type: 'loan.taken', loan: { kind: 'ha-maintenance', node } });
+    await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node } });
     await sendMaintenanceRequest(node, 'enable', context);
   },
   probe: async ({ node }, _remembered, context) => {
@@ -96,8 +96,8 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
       return { yes: false, seen: `the request to take ${node} out of HA maintenance has not been sent yet`, again: true };
     const status = (await readHaStatus(context)).nodes[node];
     if (status?.maintenanceRequested === true) return { yes: false, seen: `the HA manager still has a maintenance request for ${node}` };
-    if (context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node))
-      await context.record({ type: 'loan.returned', loan: { kind: 'ha-maintenance', node } });
+    if (context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node))
+      await context.record({ type: 'change.reverted', change: { kind: 'ha-maintenance', node } });
     // The LRM starts only now, because it would otherwise find the request, and put the node back into maintenance for a moment.
     await unblockLrmAfterMaintenance(step, context);
     return { yes: true } satisfies StepProbeResult;
@@ -152,7 +152,7 @@ async function releaseShutdownGuestsFromHa(node: string, context: RunContext): P
     const { vmid, kind } = guest;
     const { requested } = guest.ha;
     const change = { kind: 'ha-stopped', vmid, guest: kind, title: formatGuestTitle(guest), home: node, requested } as const;
-    await context.record({ type: 'loan.taken', loan: change });
+    await context.record({ type: 'change.made', change });
     await requestHaServiceStateChange(getLocalShell(context), getHaServiceId(guest), 'ignored');
   }
 }
@@ -167,7 +167,10 @@ async function recordGuestsWithoutFailback(node: string, context: RunContext): P
     const { vmid, kind } = guest;
     // A guest that an earlier drain moved to this node is skipped, because the journal already records its original node.
     if (hasHaFailback(guest, cluster) || findGuestChange(context.state(), vmid) !== undefined) continue;
-    await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title: formatGuestTitle(guest), home: node } });
+    await context.record({
+      type: 'change.made',
+      change: { kind: 'ha-moved', vmid, guest: kind, title: formatGuestTitle(guest), home: node },
+    });
   }
 }
 

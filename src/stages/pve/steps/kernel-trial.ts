@@ -81,7 +81,9 @@ function isTrialEnabled(context: RunContext): boolean {
 }
 
 export function findActiveKernelTrialBoot(node: string, context: RunContext): KernelTrialChange | undefined {
-  return context.state().loans.find((change): change is KernelTrialChange => change.kind === 'kernel-trial' && change.node === node);
+  return context
+    .state()
+    .temporaryChanges.find((change): change is KernelTrialChange => change.kind === 'kernel-trial' && change.node === node);
 }
 
 async function isTrialArmed(node: string, trial: KernelTrialBoot, context: RunContext): Promise<boolean> {
@@ -103,7 +105,7 @@ async function beginTrial(node: string, trial: KernelTrialBoot, bootId: string, 
         seen: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
         next: `on ${node}: proxmox-boot-tool kernel unpin, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
       });
-    await context.record({ type: 'loan.taken', loan: { kind: 'kernel-trial', node, bootId, ...trial } });
+    await context.record({ type: 'change.made', change: { kind: 'kernel-trial', node, bootId, ...trial } });
   }
   await armKernelTrial(shell, trial);
 }
@@ -124,7 +126,7 @@ async function endTrial(node: string, context: RunContext): Promise<void> {
       what: `${node} will not boot its newest kernel: someone pinned ${pinnedForNextBoot ?? pinned ?? ''} during the run, and that pin was kept`,
       next: formatRevertCommand(change),
     });
-  await context.record({ type: 'loan.returned', loan: change });
+  await context.record({ type: 'change.reverted', change });
 }
 
 function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrialBoot): boolean {

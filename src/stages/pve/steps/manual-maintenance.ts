@@ -30,5 +30,5 @@ async function checkNodeAndPause(step: ManualMaintenanceStep, context: RunContex
   const cluster = await assertNodeMayGoDown(step.node, context);
   await assertCephCanSpareNode(step, cluster, context);
   await confirmStepAllowed(step, context);
-  throw new PauseError('node.drained', describeDrainedNode(step.node, cluster, context.state().loans));
+  throw new PauseError('node.drained', describeDrainedNode(step.node, cluster, context.state().temporaryChanges));
 }

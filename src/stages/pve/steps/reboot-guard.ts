@@ -17,26 +17,26 @@ type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;
 
 export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
   run: async ({ node, peers }, _remembered, context) => {
-    const { run, loans } = context.state();
+    const { run, temporaryChanges } = context.state();
     const { config, buildRebootAlert: notBack } = context.runtime;
     // The alert fires only once both the reboot and the rejoin timeouts have passed, which is when the run would have paused.
     const afterS = (config.deadlines.reboot + config.deadlines.rejoin) * 60;
     await forEachPeer(peers, async (peer) => {
       if (await hasGuardTimer(peer, context)) return;
       const messages = notBack?.(context.state(), peer, afterS * 1000);
-      const messageFlag = messages === undefined ? {} : { told: true as const };
+      const messageFlag = messages === undefined ? {} : { hasMessages: true as const };
       await context.record({
-        type: 'loan.taken',
-        loan: { kind: 'guard', node: peer, awaited: node, unit: rebootTimeoutAlertUnitName(run), ...messageFlag },
+        type: 'change.made',
+        change: { kind: 'guard', node: peer, awaited: node, unit: rebootTimeoutAlertUnitName(run), ...messageFlag },
       });
       if (messages !== undefined) await storeAlertMessages(peer, messages, context);
       await startRebootAlertTimer(getHostShell(context, peer), {
         run,
         node,
         afterS,
-        haMaintenance: loans.some((change) => change.kind === 'ha-maintenance' && change.node === node),
-        noout: loans.some((change) => change.kind === 'noout' && change.node === node),
-        nooutOsds: loans.flatMap((change) => (change.kind === 'noout' && change.node === node ? [change.osds] : []))[0],
+        haMaintenance: temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node),
+        noout: temporaryChanges.some((change) => change.kind === 'noout' && change.node === node),
+        nooutOsds: temporaryChanges.flatMap((change) => (change.kind === 'noout' && change.node === node ? [change.osds] : []))[0],
       });
     });
   },
@@ -92,11 +92,11 @@ async function forEachPeer<T>(peers: readonly T[], work: (peer: T) => Promise<vo
 async function removeGuard(change: GuardChange, context: RunContext): Promise<void> {
   const shell = getHostShell(context, change.node);
   await stopUnit(shell, `${change.unit}.timer`);
-  // The notification file is removed if the journal says that it was written (`told`), even if notifications are no longer configured.
+  // The notification file is removed if the journal says that it was written, even if notifications are no longer configured.
   // Journals of older releases lack that flag, so the file is also removed whenever notifications are configured.
-  if (change.told === true || context.runtime.buildRebootAlert !== undefined)
+  if (change.hasMessages === true || context.runtime.buildRebootAlert !== undefined)
     await removeRebootAlertNotifications(shell, context.state().run);
-  await context.record({ type: 'loan.returned', loan: change });
+  await context.record({ type: 'change.reverted', change });
 }
 
 /**
@@ -118,7 +118,7 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
 }
 
 function listGuards(context: RunContext): readonly GuardChange[] {
-  return context.state().loans.filter((change): change is GuardChange => change.kind === 'guard');
+  return context.state().temporaryChanges.filter((change): change is GuardChange => change.kind === 'guard');
 }
 
 async function hasGuardTimer(peer: string, context: RunContext): Promise<boolean> {

@@ -251,13 +251,13 @@ async function checkNode(step: WaitForNodeRecoveryStep, context: RunContext): Pr
   // pending changes from the Proxmox VE web interface. After manual maintenance, such a change is shown for acceptance instead.
   const links = before.links === undefined || isManual ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
   const zfs = mayHaveRebooted(step, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
-  const activeServices = before.activeServices.filter((unit) => unit !== lrmUnit || !isLrmBlocked(node, context.state().loans));
+  const activeServices = before.activeServices.filter((unit) => unit !== lrmUnit || !isLrmBlocked(node, context.state().temporaryChanges));
   const problems = listNodeRecoveryProblems(
     node,
     { ...before, ...links, activeServices },
     { ...now, zfs },
     context.getClusterState().membership.kind === 'lone',
-    listVmidsAwaitingStart(context.state().loans).length > 0,
+    listVmidsAwaitingStart(context.state().temporaryChanges).length > 0,
     isManual,
   ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
   const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
@@ -295,7 +295,7 @@ const storageGraceMs = 60_000;
 async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
   const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
-  const waiting = [...listVmidsAwaitingStart(context.state().loans), ...context.state().acceptedDown];
+  const waiting = [...listVmidsAwaitingStart(context.state().temporaryChanges), ...context.state().acceptedDown];
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
   const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedStorageOutages(before, now.resources.value) : [];
   const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
@@ -343,7 +343,7 @@ async function checkHaRecovery(
   const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
   const next = findHaRecoveryAdvice(node, now);
   return {
-    problems: listHaRecoveryProblems(node, now, isLrmBlocked(node, context.state().loans)),
+    problems: listHaRecoveryProblems(node, now, isLrmBlocked(node, context.state().temporaryChanges)),
     ...(next === undefined ? {} : { next }),
   };
 }

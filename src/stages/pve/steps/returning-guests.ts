@@ -8,11 +8,11 @@ import { formatGuestTitle } from '../../../model/guests/guest.ts';
 export function listReturningGuests(node: string, context: RunContext): readonly ReturningGuestNeeds[] {
   const { guests, ha } = context.getClusterState();
   if (!guests.known) return [{ title: 'guests that could not be listed', needs: 'unknown' }];
-  const { loans, plan } = context.state();
+  const { temporaryChanges, plan } = context.state();
   const services = ha.known && ha.value.kind === 'used' ? ha.value.services : [];
   const vmids = new Set([
     ...(plan?.tracks ?? []).flatMap((track) => track.guests.map(({ vmid }) => vmid)),
-    ...loans.flatMap((change) => ('vmid' in change && change.home === node ? [change.vmid] : [])),
+    ...temporaryChanges.flatMap((change) => ('vmid' in change && change.home === node ? [change.vmid] : [])),
     ...services.flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [Number(sid.split(':')[1])] : [])),
   ]);
   return guests.value

@@ -172,9 +172,9 @@ export async function waitForOtherNodes(node: string, cluster: ClusterState, con
 /** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
 export function waitForHealthyCeph(node: string, context: RunContext): Promise<ClusterState> {
   const { config } = context.runtime;
-  const { run, loans } = context.state();
+  const { run, temporaryChanges } = context.state();
   const listFindings = (cluster: ClusterState) =>
-    runPreflightChecks(cluster, config, { when: 'before-node', node, run, loans, reboots: true }).filter(
+    runPreflightChecks(cluster, config, { when: 'before-node', node, run, temporaryChanges, reboots: true }).filter(
       ({ check, subject }) => check === 'ceph' && subject === 'cluster',
     );
   return waitForChecksToPass(context, node, listFindings, 0, minutesToMs(config.deadlines.drain));
@@ -205,8 +205,8 @@ function buildNodeChecks(
   context: RunContext,
   options: { readonly reboots?: true },
 ): (seen: ClusterState) => readonly Finding[] {
-  const { run, loans } = context.state();
-  return (seen) => runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, loans, ...options });
+  const { run, temporaryChanges } = context.state();
+  return (seen) => runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, temporaryChanges, ...options });
 }
 
 /** Returns whether a quorum vote is missing or the votes are unknown. This takes one local query instead of a full cluster observation. */
@@ -255,7 +255,7 @@ export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeM
  * @throws PauseError
  */
 export async function waitForNodesOnline(context: RunContext): Promise<void> {
-  const { run, loans, plan, nodesDone, node: own } = context.state();
+  const { run, temporaryChanges, plan, nodesDone, node: own } = context.state();
   // Only Proxmox VE nodes are considered. In a resumed run, `nodesDone` may also list guests and other machines that later stages have
   // patched.
   const patched = nodesDone
@@ -266,7 +266,7 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   await waitForChecksToPass(context, own, (seen) => {
     const hosting = seen.guests.known ? seen.guests.value.filter(({ vmid }) => plannedVmids.has(vmid)).map(({ node }) => node) : [];
     return [...new Set([...patched, ...hosting])].flatMap((node) =>
-      runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, loans }).filter(
+      runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, temporaryChanges }).filter(
         ({ subject, check: word }) => subject === node && (word === 'online' || word === 'ssh'),
       ),
     );

@@ -75,7 +75,7 @@ export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): 
 
 /** Builds the scope for one node's turn, with these temporary changes in place. */
 export function beforeNodeScope(nodeName: string, ...temporaryChanges: readonly TemporaryChange[]): PreflightScope {
-  return { when: 'before-node', node: nodeName, run: 'r1', loans: temporaryChanges };
+  return { when: 'before-node', node: nodeName, run: 'r1', temporaryChanges };
 }
 
 /** This is the cluster lock while the run under test holds it. */

@@ -94,11 +94,11 @@ export function operation(
 
 export function change(kind: TemporaryGuestChange['kind'], vmid: number, home: string, details: object = {}): readonly PastEvent[] {
   const { kind: guestKind, title } = identify(vmid);
-  return [[100, { type: 'loan.taken', loan: { kind, vmid, guest: guestKind, title, home, ...details } as TemporaryGuestChange }]];
+  return [[100, { type: 'change.made', change: { kind, vmid, guest: guestKind, title, home, ...details } as TemporaryGuestChange }]];
 }
 
 export function maintenanceOf(name: string): readonly PastEvent[] {
-  return [[100, { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: name } }]];
+  return [[100, { type: 'change.made', change: { kind: 'ha-maintenance', node: name } }]];
 }
 
 export function pausedAt(minutesAgo: number): readonly PastEvent[] {
@@ -203,9 +203,9 @@ function summariseError(error: Error): string {
 
 function summariseEvent(event: RunEvent): string {
   if (event.type === 'warned') return `warn ${event.subject}: ${event.what} | ${event.next}`;
-  if (event.type === 'loan.returned') return `close ${event.loan.kind}: ${event.detail}`;
-  if (event.type === 'loan.taken' && 'vmid' in event.loan) {
-    const { kind, title, vmid: _vmid, guest: _guest, ...rest } = event.loan;
+  if (event.type === 'change.reverted') return `close ${event.change.kind}: ${event.detail}`;
+  if (event.type === 'change.made' && 'vmid' in event.change) {
+    const { kind, title, vmid: _vmid, guest: _guest, ...rest } = event.change;
     return `record ${kind} ${title}${formatFields(rest)}`;
   }
   const { type, title: _title, ...rest } = event as RunEvent & { title?: string };

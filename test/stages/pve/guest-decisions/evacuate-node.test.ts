@@ -218,7 +218,7 @@ testDecisions([
     'consumers on another node shut down in parallel',
     { ...withServer, journal: [operation('shutdown 102 pve2')], ...polled(102) },
     ...passesGate(103),
-    'record guest-stopped vm 103 home=pve2 sake=pve1',
+    'record guest-stopped vm 103 home=pve2 onBehalfOf=pve1',
     'shutdown 103 pve2>pve2',
   ],
   [

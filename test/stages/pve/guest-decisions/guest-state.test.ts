@@ -52,7 +52,7 @@ testRows<readonly PastEvent[]>(
   [
     [
       'ignores changes to nodes and to other guests',
-      [[9, { type: 'loan.taken', loan: { kind: 'noout', node: 'pve1' } }], ...shutDown(102)],
+      [[9, { type: 'change.made', change: { kind: 'noout', node: 'pve1' } }], ...shutDown(102)],
       'unchanged',
     ],
     ['a migrated guest is away', movedAway(), 'away'],
@@ -154,7 +154,11 @@ testRows<readonly PastEvent[]>(
     ['a pause starts a slow guest after a completed drain', [...slow, ...emptied(4, 'drain')], 'start'],
     [
       "a pause starts a slow consumer after the drain of its server's node",
-      [changed(9, 'guest-stopped', 101, { sake: 'pve2' }), ...operated(8, 'shutdown', 'pve1', timedOut), ...emptied(4, 'drain', 'pve2')],
+      [
+        changed(9, 'guest-stopped', 101, { onBehalfOf: 'pve2' }),
+        ...operated(8, 'shutdown', 'pve1', timedOut),
+        ...emptied(4, 'drain', 'pve2'),
+      ],
       'start',
     ],
     [
@@ -167,7 +171,7 @@ testRows<readonly PastEvent[]>(
     ['the drain of another node does not show that a guest has stopped', [...slow, ...emptied(4, 'drain', 'pve2')], 'leave'],
     [
       'the drain for which a guest made room does not show that it has stopped',
-      [...movedAway(101, { sake: 'pve3' }), ...operated(8, 'halt', 'pve2', timedOut), ...emptied(4, 'drain', 'pve3')],
+      [...movedAway(101, { onBehalfOf: 'pve3' }), ...operated(8, 'halt', 'pve2', timedOut), ...emptied(4, 'drain', 'pve3')],
       'leave',
     ],
     ['a pause leaves a guest that has ignored its shutdown', slow, 'leave'],

@@ -34,7 +34,7 @@ testDecisions([
   ['an empty node in maintenance is drained', maintenance(inMaintenance), 'reached yes=true'],
   [
     'other changes are no maintenance of this node',
-    { ...maintenance({}), journal: [maintenanceOf('pve2'), [[50, { type: 'loan.taken', loan: { kind: 'noout', node: 'pve1' } }]]] },
+    { ...maintenance({}), journal: [maintenanceOf('pve2'), [[50, { type: 'change.made', change: { kind: 'noout', node: 'pve1' } }]]] },
     'reached yes=true',
   ],
   ['waits ten minutes for the maintenance', maintenance(requested, 10 * minuteMs - 1), 'wait: ...'],

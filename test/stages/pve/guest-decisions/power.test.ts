@@ -49,8 +49,8 @@ const up = [on('pve1')];
 const stopped = [on('pve1', 101, down)];
 const bothUp = [...up, on('pve2', 201)];
 const asked = (ago: number): NonNullable<World['journal']> => [
-  changed(ago, 'guest-stopped', 101, { sake: 'truenas' }),
-  changed(ago, 'guest-stopped', 201, { home: 'pve2', sake: 'truenas' }),
+  changed(ago, 'guest-stopped', 101, { onBehalfOf: 'truenas' }),
+  changed(ago, 'guest-stopped', 201, { home: 'pve2', onBehalfOf: 'truenas' }),
 ];
 const removed = (result: string): string => `remove ${result} ${vmUnit} on pve1`;
 const removedContainerJob = (result: string): string => `remove ${result} ${containerUnit} on pve2`;
@@ -60,16 +60,16 @@ testGoal({ goal: 'stopped-for-server', guests: [vm, container], server: 'truenas
   [
     'journals each running consumer before it asks it to stop',
     { phase: 'request', guests: bothUp },
-    `${recorded} sake=truenas`,
+    `${recorded} onBehalfOf=truenas`,
     `shutdown 101 as ${vmUnit}`,
-    'record guest-stopped 201 home=pve2 sake=truenas',
+    'record guest-stopped 201 home=pve2 onBehalfOf=truenas',
     `shutdown 201 as ${containerUnit}`,
     'reached',
   ],
   [
     'does not journal a consumer that was already stopped',
     { phase: 'request', guests: up },
-    `${recorded} sake=truenas`,
+    `${recorded} onBehalfOf=truenas`,
     `shutdown 101 as ${vmUnit}`,
     'reached',
   ],
@@ -107,7 +107,7 @@ testGoal({ goal: 'stopped-for-server', guests: [vm, container], server: 'truenas
     'gives up on a slow consumer after ten minutes, and journals that it may still stop',
     { guests: up, journal: asked(10), jobs: { [vmUnit]: timeout } },
     removed('failed'),
-    `${recorded} sake=truenas askedAtMs=-10min`,
+    `${recorded} onBehalfOf=truenas askedAtMs=-10min`,
     'job-failed: shutdown of 101: got timeout',
   ],
   [
@@ -115,7 +115,7 @@ testGoal({ goal: 'stopped-for-server', guests: [vm, container], server: 'truenas
     { guests: bothUp, journal: asked(4), jobs: { [vmUnit]: timeout, [containerUnit]: locked } },
     removed('failed'),
     removedContainerJob('failed'),
-    `${recorded} sake=truenas askedAtMs=-4min`,
+    `${recorded} onBehalfOf=truenas askedAtMs=-4min`,
     'close 201: it is still running',
     'job-failed: shutdown of 201: VM is locked (backup)',
   ],

@@ -45,7 +45,7 @@ const starting = (vmid: number, home = 'pve1'): readonly PastEvent[] => [
   ...shutDown(vmid, { home }),
   ...operated(1, 'start', home, 'under-way', vmid),
 ];
-const inMaintenance: PastEvent = [90, { type: 'loan.taken', loan: { kind: 'ha-maintenance', node: 'pve1' } }];
+const inMaintenance: PastEvent = [90, { type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1' } }];
 const held = { isHeldInMaintenance: () => true };
 
 // When the step ends.
@@ -204,7 +204,7 @@ const refuses101: Required<World>['facts'] = {
 };
 const ordered = (vmid: number, startOrder: number, overrides: Partial<GuestFacts> = down): GuestFacts =>
   on('pve1', vmid, { ...overrides, configFacts: { startOrder } });
-const madeRoom = movedAway(102, { home: 'pve2', to: 'pve3', sake: 'pve1' });
+const madeRoom = movedAway(102, { home: 'pve2', to: 'pve3', onBehalfOf: 'pve1' });
 const visitor = on('pve3', 102);
 
 // Order and limits.
@@ -441,7 +441,7 @@ testReturns([
     'does not start it while the node that serves its storage is offline',
     {
       ...noStorage,
-      journal: shutDown(101, { sake: 'pve2' }),
+      journal: shutDown(101, { onBehalfOf: 'pve2' }),
       attempts: blockedFor(5),
       cluster: { ...unavailable, nodes: offline('pve2') },
     },
@@ -452,7 +452,7 @@ testReturns([
     'starts it while another node is offline',
     {
       ...noStorage,
-      journal: shutDown(101, { sake: 'pve2' }),
+      journal: shutDown(101, { onBehalfOf: 'pve2' }),
       attempts: blockedFor(5),
       cluster: { ...unavailable, nodes: offline('pve3') },
     },

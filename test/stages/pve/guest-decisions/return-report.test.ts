@@ -230,7 +230,7 @@ test("gives the start command for a consumer only together with its server's pre
         action.kind === 'journal' ? [[1, action.event]] : [],
       );
     });
-    return situate({ journal: [...shutDown(), ...shutDown(102), ...warnings] }).run.loans.map(formatRevertCommand);
+    return situate({ journal: [...shutDown(), ...shutDown(102), ...warnings] }).run.temporaryChanges.map(formatRevertCommand);
   };
   const held = { precondition: 'restart vm 100' };
   assert.deepEqual(listCommands(held), ['first restart vm 100; only then: on pve1: qm start 101', 'on pve1: qm start 102']);

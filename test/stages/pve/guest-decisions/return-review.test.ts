@@ -47,7 +47,7 @@ const back: MachineStep = {
 };
 const serverOffline: PastEvent = [
   50,
-  { type: 'loan.taken', loan: { kind: 'closed', node: 'truenas', doors: [], text: '', byHand: '', back } },
+  { type: 'change.made', change: { kind: 'closed', node: 'truenas', offlineServices: [], text: '', byHand: '', back } },
 ];
 const onLocalDisk = on('pve1', 102, { configFacts: { volumes: [volume('scsi0', 'local')] } });
 const withServer = [on('pve1'), onLocalDisk, nas('pve2'), on('pve2', 103)];
@@ -62,7 +62,7 @@ testRows<World>(
     ],
     [
       'reverts the changes that were made for the node',
-      { journal: [...shutDown(101, { home: 'pve2', sake: 'pve1' }), ...shutDown(102, { home: 'pve2', sake: 'pve3' })] },
+      { journal: [...shutDown(101, { home: 'pve2', onBehalfOf: 'pve1' }), ...shutDown(102, { home: 'pve2', onBehalfOf: 'pve3' })] },
       '101',
     ],
     [
@@ -70,7 +70,7 @@ testRows<World>(
       { journal: [...movedAway(), ...movedAway(102)], step: { ...returnStep, vmids: [102] } },
       '102',
     ],
-    ['starts no guest whose server is still offline', { journal: [serverOffline, ...shutDown(101, { sake: 'truenas' })] }],
+    ['starts no guest whose server is still offline', { journal: [serverOffline, ...shutDown(101, { onBehalfOf: 'truenas' })] }],
     [
       'includes the server of a stopped guest while its shutdown is open',
       { guests: withServer, journal: [...shutDown(), ...shutDown(102), ...slowShutdown(100, 'pve2'), ...slowShutdown(103, 'pve2')] },
@@ -424,9 +424,9 @@ const inRollback = (job: SystemdJobState, world: World = {}): World => ({
 });
 const leftInRollback =
   'skip 101: its rollback did not finish, so only some of its disks may have been rolled back | fix the cause, then on pve1: qm unlock 101; qm rollback 101 before && qm start 101';
-const stoppedForNas = (details: { readonly rollbackTo?: string }, sake = 'vm 100 (nas)'): World => ({
+const stoppedForNas = (details: { readonly rollbackTo?: string }, onBehalfOf = 'vm 100 (nas)'): World => ({
   guests: [on('pve1', 101, down), on('pve2', 100, down)],
-  journal: [serverOffline, ...shutDown(101, { sake }), changed(5, 'guest-stopped', 100, { home: 'pve2', ...details })],
+  journal: [serverOffline, ...shutDown(101, { onBehalfOf: onBehalfOf }), changed(5, 'guest-stopped', 100, { home: 'pve2', ...details })],
 });
 
 testReturns([

@@ -45,7 +45,9 @@ function identify(vmid: number): Pick<GuestFacts, 'vmid' | 'kind'> & { readonly 
   return { vmid, kind: facts.kind, title: formatGuestTitle(facts) };
 }
 
-type ChangeDetails = Partial<Record<'home' | 'to' | 'sake' | 'on' | 'requested' | 'rollbackTo', string>> & { readonly askedAtMs?: number };
+type ChangeDetails = Partial<Record<'home' | 'to' | 'onBehalfOf' | 'on' | 'requested' | 'rollbackTo', string>> & {
+  readonly askedAtMs?: number;
+};
 
 /** Unless `details` says otherwise, the guest belongs on pve1, and was moved to pve2. */
 export function buildChange(kind: TemporaryGuestChange['kind'], vmid = 101, details: ChangeDetails = {}): TemporaryGuestChange {
@@ -56,7 +58,7 @@ export function buildChange(kind: TemporaryGuestChange['kind'], vmid = 101, deta
 }
 
 export function changed(ago: number, ...change: Parameters<typeof buildChange>): PastEvent {
-  return [ago, { type: 'loan.taken', loan: buildChange(...change) }];
+  return [ago, { type: 'change.made', change: buildChange(...change) }];
 }
 
 type OperationEnd = 'under-way' | 'arrived' | Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'>;
@@ -228,11 +230,11 @@ function formatField(key: string, value: unknown): string {
 
 function summariseEvent(event: RunEvent): string {
   if (event.type === 'warned') return `warn ${event.subject}: ${event.what} | ${event.next}`;
-  assert.ok((event.type === 'loan.taken' || event.type === 'loan.returned') && 'vmid' in event.loan);
-  const { kind, vmid, guest: guestKind, title, ...details } = event.loan;
+  assert.ok((event.type === 'change.made' || event.type === 'change.reverted') && 'vmid' in event.change);
+  const { kind, vmid, guest: guestKind, title, ...details } = event.change;
   assert.deepEqual({ vmid, kind: guestKind, title }, identify(vmid));
-  if (event.type === 'loan.taken') return `record ${kind} ${vmid}${formatFields(details)}`;
-  const { type: _type, loan: _change, detail, ...rest } = event;
+  if (event.type === 'change.made') return `record ${kind} ${vmid}${formatFields(details)}`;
+  const { type: _type, change: _change, detail, ...rest } = event;
   return `close ${vmid}${detail === undefined ? '' : `: ${detail}`}${formatFields(rest)}`;
 }
 

@@ -39,7 +39,7 @@ test('names every guest that stays on the node or is down because of it', () => 
     { kind: 'guest-left', vmid: 101, ...onPve2 },
     { kind: 'guest-stopped', vmid: 102, ...onPve2 },
     { kind: 'ha-stopped', vmid: 103, requested: 'started', ...onPve2 },
-    { kind: 'guest-stopped', vmid: 104, ...onPve2, home: 'pve3', sake: 'pve2' },
+    { kind: 'guest-stopped', vmid: 104, ...onPve2, home: 'pve3', onBehalfOf: 'pve2' },
   ];
   assert.deepEqual(describeDrainedNode('pve2', { guests: knownValue(guests) }, changes).seen.split('; '), [
     'still running, as the policy "leave" allows: vm 101 (g)',

@@ -23,8 +23,8 @@ const plan: Plan = {
 const guestMove = (from: string, to: string, end: GuestMove['end']): GuestMove => ({
   ...{ vmid: 101, kind: 'qemu', title, from, to, startedAtMs: 0, attempt: 1, how: 'live-migration', end },
 });
-type History = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
-const history = (differs: Partial<History> = {}): History => ({ plan, guests: [], warnings: [], loans: [], ...differs });
+type History = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'temporaryChanges'>;
+const history = (differs: Partial<History> = {}): History => ({ plan, guests: [], warnings: [], temporaryChanges: [], ...differs });
 const on = (node: string, differs: Partial<GuestFacts> = {}): GuestFacts => guest(101, { node, ...differs });
 const warned = { atMs: 0, subject: title, what: 'stays on pve2: pve1: it is on hold', next: '', stays: 'pve1: it is on hold' };
 const managed = { ha: { requested: 'started', crmState: 'started' } };

@@ -20,6 +20,6 @@ for (const [step, start, intent] of [
           run: paused
           pause: reboot.unsafe
           nodes: { pve2: { reboots: 0, stopped-ceph-daemons: 0 } }`);
-      const hasStoppedOsds = events.some((event) => event.type === 'loan.taken' && event.loan.kind === 'osds-stopped');
+      const hasStoppedOsds = events.some((event) => event.type === 'change.made' && event.change.kind === 'osds-stopped');
       assert.equal(hasStoppedOsds, step === 'reboot' && type === 'mon');
     });

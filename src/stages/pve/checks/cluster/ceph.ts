@@ -22,7 +22,7 @@ export const checkCeph: PreflightCheck = (context) => {
     ceph,
     nodes: present === undefined ? [] : checkedNodes.map((node) => describePlannedWork(node, present, context)),
     acceptedCodes: config.harmless_ceph_checks,
-    ownNoout: (scope.loans ?? []).flatMap((change) => (change.kind === 'noout' ? listNooutTargets(change) : [])),
+    ownNoout: (scope.temporaryChanges ?? []).flatMap((change) => (change.kind === 'noout' ? listNooutTargets(change) : [])),
     cephFsGuests: listCephFsGuests(cluster),
     // An unreadable task list can be treated as empty here, because the separate check of running tasks blocks the run in that case.
     tasks: tasks.known ? tasks.value : [],

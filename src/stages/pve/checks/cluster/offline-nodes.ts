@@ -13,7 +13,7 @@ function judgeNode({ name, host }: NodeFacts, { cluster: { membership, nodes }, 
   return judgeOfflineNode({
     isExcluded: config.excluded_nodes.includes(name),
     isReachable: host.answered,
-    hostsMovedGuests: (scope.loans ?? []).some((change) => 'to' in change && change.to === name),
+    hostsMovedGuests: (scope.temporaryChanges ?? []).some((change) => 'to' in change && change.to === name),
     configuredNodeVotes: nodes.reduce((sum, { votes }) => sum + votes, 0),
     quorum: membership.kind === 'cluster' && membership.quorum.known ? membership.quorum.value : undefined,
   });

@@ -33,7 +33,7 @@ function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightConte
     const pending = facts.pending.known && !isImminent ? facts.pending.value : emptyPackageSet;
     // During a trial boot of a new kernel, the running kernel is pinned as the fallback. The next boot nevertheless uses the new kernel, so
     // the new kernel is the one to check.
-    const [trial] = (scope.loans ?? []).flatMap((change) =>
+    const [trial] = (scope.temporaryChanges ?? []).flatMap((change) =>
       change.kind === 'kernel-trial' && change.node === node ? [change.kernel] : [],
     );
     return assessBootReadiness({

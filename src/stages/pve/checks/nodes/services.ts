@@ -18,7 +18,7 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster, sco
     return Object.entries(services.value).flatMap(([name, state]): PreflightCheckFindings => {
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
-      if (shortName === lrmUnit && state === 'inactive' && isLrmBlocked(node, scope.loans ?? [])) return [];
+      if (shortName === lrmUnit && state === 'inactive' && isLrmBlocked(node, scope.temporaryChanges ?? [])) return [];
       const what = `${name} is not running on ${node}`;
       // Many administrators disable the HA services when they have no HA resources, so an inactive HA service is not a failure in that
       // case.

@@ -15,7 +15,7 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
   if (!cluster.storages.known) return buildReadFailureFinding('cluster', 'cannot read the status of the storages', cluster.storages.why);
   const online = cluster.nodes.filter((node) => node.online).map((node) => node.name);
   const rows = cluster.storages.value;
-  const stopped = (scope.loans ?? []).flatMap((change) =>
+  const stopped = (scope.temporaryChanges ?? []).flatMap((change) =>
     change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.vmid] : [],
   );
   return rows

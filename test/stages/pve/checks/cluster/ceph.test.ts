@@ -28,7 +28,7 @@ const external = { osdsByHost: { ceph1: [0], ceph2: [1], ceph3: [2] } };
 const daemons = [{ type: 'osd', id: '1', host: 'pve2' }] as const;
 const noSpareCopy = { pools: [{ name: 'vms', size: 2, minSize: 2, isErasureCoded: false }] };
 const rebalancing = { unsettledPgs: 1, heals: true, isOnlyRebalancing: true } as const;
-const rebootOfPve2 = { when: 'before-node', node: 'pve2', run: 'r1', loans: [], reboots: true } as const;
+const rebootOfPve2 = { when: 'before-node', node: 'pve2', run: 'r1', temporaryChanges: [], reboots: true } as const;
 const rollingRestart = knownValue([{ upid: 'UPID:1', node: 'pve3', type: 'srvrestart', id: 'pve3-osd', user: 'root@pam', startedAtS: 0 }]);
 
 function withOnlyMds(volume: Pick<GuestVolume, 'storage' | 'volume'>) {
@@ -69,7 +69,7 @@ testCheck('ceph', [
   ['waits for rebalancing before noout is set', { cluster: withCeph(rebalancing), scope: rebootOfPve2 }, ['blocker', /rebalancing/]],
   [
     'ignores rebalancing once the run has set noout',
-    { cluster: withCeph(rebalancing), scope: { ...rebootOfPve2, loans: [{ kind: 'noout', node: 'pve2' }] } },
+    { cluster: withCeph(rebalancing), scope: { ...rebootOfPve2, temporaryChanges: [{ kind: 'noout', node: 'pve2' }] } },
     'nothing',
   ],
   [

@@ -401,7 +401,7 @@ testCheck('ha', [
     'maintenance that a paused run of ours has on loan is not held against it by a check in between',
     {
       cluster: { ...inUse([vm], all('pve2', { state: 'maintenance', lrmMode: 'maintenance' })), lock: ourLock },
-      scope: { when: 'start', run: 'r1', loans: [{ ...maintenanceChange, sinceMs: 0 }] as never },
+      scope: { when: 'start', run: 'r1', temporaryChanges: [{ ...maintenanceChange, sinceMs: 0 }] as never },
     },
     'nothing',
   ],

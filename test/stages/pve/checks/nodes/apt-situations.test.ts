@@ -169,7 +169,7 @@ const states = [
   [
     "before a node's turn, what another program is changing packages is at is waited for",
     locked,
-    { when: 'before-node', node: 'pve2', run: 'r', loans: [] },
+    { when: 'before-node', node: 'pve2', run: 'r', temporaryChanges: [] },
     ['blocker'],
   ],
   ['what nobody is at was interrupted', audit, { when: 'start' }, ['blocker']],

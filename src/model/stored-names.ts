@@ -1,0 +1,141 @@
+/**
+ * Journals, state files and JSON output keep the field names of the first releases. This module translates them where such data is read and
+ * written, so that no other code uses them.
+ *
+ * These stored names are values or file names, or are not translated:
+ *
+ * - `snapshot.json`: the cluster state, not a guest snapshot.
+ * - `doing.json`: apt's progress, for display only.
+ * - `quick`, `quick-boots/`: a reboot with kexec.
+ * - `look`: a step or metric that reads state.
+ * - `page`: the web UI.
+ * - `wish`: a request to pause or cancel, or an action of the web UI. `told` says that the request was delivered.
+ * - `whole`: dpkg was in a clean state, or a journal is intact.
+ * - `track`, `tracks`: the plan for one node. `way` is how a guest leaves its node.
+ * - `what`, `seen`, `next`: the headline, evidence and advice of a finding or pause.
+ * - `left`: skipped machines, or work that remains. `lift` is how to stop a machine from being skipped.
+ * - `gets`: what a plan does to a machine.
+ * - `unheard`: why a node has had no contact with its cluster.
+ * - `room`: the capacity of a storage.
+ * - `heals`: Ceph is recovering by itself.
+ * - `elsewhere`, `silent`, `unseen`: displaced guests, unreachable nodes, and why guests could not be checked.
+ * - `word`: the short status of a machine in a report.
+ * - `legs`: the moves, stops and starts of a guest.
+ * - `struck`, `unstruck`: the faults that a rehearsal did or did not inject.
+ */
+import type { JournalEntry, RunEvent } from './run/event.ts';
+
+/** Maps the name of a field in the code to its stored name. */
+export const storedNames = {
+  change: 'loan',
+  temporaryChanges: 'loans',
+  unrevertedChanges: 'loansOut',
+  onBehalfOf: 'sake',
+  offlineServices: 'doors',
+  hasMessages: 'told',
+} as const;
+
+const storedEventTypes = { 'change.made': 'loan.taken', 'change.reverted': 'loan.returned' } as const;
+
+/**
+ * Says where a document has fields of `storedNames`. Nothing else is touched, so keys that users choose are safe. Arrays are transparent.
+ *
+ * `true` translates a field. A nested layout also translates inside it. `false` marks a field that is stored under its name in the code,
+ * although `storedNames` has that name.
+ */
+interface Layout {
+  readonly [field: string]: Layout | boolean;
+}
+
+export const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMessages: true } as const;
+
+export const runStatusLayout = {
+  temporaryChanges: temporaryChangeLayout,
+} as const;
+
+export const runReportLayout = {
+  totals: { unrevertedChanges: true },
+  temporaryChanges: temporaryChangeLayout,
+} as const;
+
+/** The layout of every `--json` output that has none of its own. */
+export const commandOutputLayout = {
+  change: false,
+  lostDrain: { recordedChanges: temporaryChangeLayout },
+} as const;
+
+const eventLayout = {
+  change: temporaryChangeLayout,
+} as const;
+
+type PlainName = keyof typeof storedNames;
+
+/**
+ * Lists the paths of the fields in `T` that need a translation which the layout `L` lacks. A field that has a stored name in the code is
+ * listed too if `L` would rename it when it is read back.
+ */
+type MissingPaths<T, L> = T extends readonly (infer Item)[]
+  ? MissingPaths<Item, L>
+  : T extends object
+    ? {
+        [K in keyof T & (string | number)]: K extends keyof L
+          ? `${K}.${MissingPaths<T[K], L[K]>}`
+          : Extract<K, PlainName | (typeof storedNames)[keyof L & PlainName]> | `${K}.${MissingPaths<T[K], unknown>}`;
+      }[keyof T & (string | number)]
+    : never;
+
+/** A value of this type compiles only if the layout is complete for it. Otherwise the error names the missing paths. */
+export type CoveredBy<T, L> = T & ([MissingPaths<T, L>] extends [never] ? unknown : { readonly missingInLayout: MissingPaths<T, L> });
+
+const toStoredName: ReadonlyMap<string, string> = new Map(Object.entries(storedNames));
+const toPlainName = invert(toStoredName);
+const toStoredType: ReadonlyMap<string, string> = new Map(Object.entries(storedEventTypes));
+const toPlainType = invert(toStoredType);
+
+function invert(names: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  return new Map([...names].map(([from, to]) => [to, from]));
+}
+
+/** Returns the value with stored names, and with its fields in the same order. */
+export function toStored<T extends object, L extends Layout>(value: CoveredBy<T, L>, layout: L): object {
+  return translate(value, layout, 'write') as object;
+}
+
+/** Returns parsed JSON with the names of the code. It validates nothing. */
+export function fromStored(value: unknown, layout: Layout): unknown {
+  return translate(value, layout, 'read');
+}
+
+export function toStoredEvent(event: RunEvent): object {
+  return translateEventType(toStored(event, eventLayout), toStoredType) as object;
+}
+
+export function fromStoredEvent(event: unknown): RunEvent {
+  return translateEventType(fromStored(event, eventLayout), toPlainType) as RunEvent;
+}
+
+export function toStoredEntry(entry: JournalEntry): object {
+  return { ...entry, event: toStoredEvent(entry.event) };
+}
+
+function translateEventType(event: unknown, types: ReadonlyMap<unknown, string>): unknown {
+  if (typeof event !== 'object' || event === null || !('type' in event)) return event;
+  const type = types.get(event.type);
+  return type === undefined ? event : { ...event, type };
+}
+
+function translate(value: unknown, layout: Layout | true, direction: 'read' | 'write'): unknown {
+  if (layout === true || typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => translate(item, layout, direction));
+  const getPlainName = (key: string): string => (direction === 'read' ? (toPlainName.get(key) ?? key) : key);
+  // Most events have nothing to translate, and need no copy.
+  if (!Object.keys(value).some((key) => Object.hasOwn(layout, getPlainName(key)))) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]: [string, unknown]) => {
+      const name = getPlainName(key);
+      const inner = Object.hasOwn(layout, name) ? layout[name] : undefined;
+      if (inner === undefined || inner === false) return [key, item];
+      return [direction === 'read' ? name : (toStoredName.get(name) ?? name), translate(item, inner, direction)];
+    }),
+  );
+}
