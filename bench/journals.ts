@@ -93,7 +93,7 @@ export function buildLargeRunEvents(size: ClusterSize, rounds: number): readonly
   const plan = buildClusterPlan(state, config(), []);
   const guests = state.guests.known ? state.guests.value : [];
   const kinds = ['drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const;
-  const turns = plan.tracks.flatMap(({ node }): RunEvent[] => {
+  const turns = plan.nodePlans.flatMap(({ node }): RunEvent[] => {
     const steps = kinds.map((kind) => step(node, kind));
     const moves = guests.flatMap(({ vmid, kind, name, node: home }): RunEvent[] => {
       if (home !== node) return [];

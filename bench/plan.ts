@@ -82,7 +82,7 @@ function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], round
     let clusterPlan: ReturnType<typeof buildClusterPlan> | undefined;
     checkMs.push(measureCpuMs(() => (findings = runPreflightChecks(stateCopy, policy, { when: 'start', run: 'bench' }))));
     planMs.push(measureCpuMs(() => (clusterPlan = buildClusterPlan(stateCopy, policy, []))));
-    found = `${clusterPlan?.tracks.length ?? 0} nodes planned, ${findings.length} findings`;
+    found = `${clusterPlan?.nodePlans.length ?? 0} nodes planned, ${findings.length} findings`;
   }
   const both = computeMedian(checkMs) + computeMedian(planMs);
   const figures = [

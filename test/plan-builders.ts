@@ -33,5 +33,5 @@ export function buildTestMachinePlan(changes: Partial<MachinePlan> = {}): Machin
 }
 
 export function buildTestPlan(changes: Partial<Plan> = {}): Plan {
-  return { takenAtMs: 0, tracks: [buildTestNodePlan()], left: [], ...changes };
+  return { takenAtMs: 0, nodePlans: [buildTestNodePlan()], left: [], ...changes };
 }

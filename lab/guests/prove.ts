@@ -149,9 +149,9 @@ function verifyGuestBlocker({ title, refused: expected }: LabGuestKind, blocker:
 }
 
 function findPlannedEvacuation(vmid: number, plan: Plan): PlannedEvacuation {
-  const track = plan.tracks.find(({ guests }) => guests.some((guest) => guest.vmid === vmid));
+  const track = plan.nodePlans.find(({ guests }) => guests.some((guest) => guest.vmid === vmid));
   return {
-    way: track?.guests.find((guest) => guest.vmid === vmid)?.way,
+    way: track?.guests.find((guest) => guest.vmid === vmid)?.method,
     to: track?.out?.find((move) => move.vmid === vmid)?.to,
   };
 }

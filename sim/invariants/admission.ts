@@ -49,12 +49,12 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
   return event?.type === 'plan.made' ? event.plan : undefined;
 }
 
-function summarizePlan({ tracks, machines = [] }: Plan, withPackages: boolean): unknown {
-  return [...tracks, ...machines].map((track) => ({
-    machine: track.node,
-    steps: track.steps.map(({ kind }) => kind),
-    guests: 'guests' in track ? track.guests.map(({ vmid, way }) => `${vmid} ${way}`) : [],
-    packages: withPackages ? track.set?.changes.map(({ name, to }) => `${name} ${to}`) : undefined,
-    removals: withPackages ? track.set?.removals : undefined,
+function summarizePlan({ nodePlans, machines = [] }: Plan, withPackages: boolean): unknown {
+  return [...nodePlans, ...machines].map((turn) => ({
+    machine: turn.node,
+    steps: turn.steps.map(({ kind }) => kind),
+    guests: 'guests' in turn ? turn.guests.map(({ vmid, method }) => `${vmid} ${method}`) : [],
+    packages: withPackages ? turn.set?.changes.map(({ name, to }) => `${name} ${to}`) : undefined,
+    removals: withPackages ? turn.set?.removals : undefined,
   }));
 }

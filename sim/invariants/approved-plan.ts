@@ -50,16 +50,16 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
     if (!['upgrade', 'update-command', 'reboot'].includes(command.action)) continue;
     const plans = findBindingPlans(history, command.atMs);
     if (plans === undefined || getConfigAt(history, command.atMs).moved_packages === 'go-on') continue;
-    const tracks = plans
-      .flatMap(({ tracks: nodes, machines = [] }) => [...nodes, ...machines])
+    const nodePlans = plans
+      .flatMap(({ nodePlans: nodes, machines = [] }) => [...nodes, ...machines])
       .filter(({ node }) => node === command.machine);
-    const plansReboot = tracks.some((track) => 'lateRestart' in track || track.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind)));
+    const plansReboot = nodePlans.some((turn) => 'lateRestart' in turn || turn.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind)));
     const isAccepted = (phrase: string): boolean => wasAccepted(history, command.atMs, `${command.machine}: `, phrase);
     const isAdded = isAccepted('is patched too');
-    if (!isAdded && (tracks.length === 0 || (command.action === 'reboot' && !plansReboot && !isAccepted('is rebooted'))))
+    if (!isAdded && (nodePlans.length === 0 || (command.action === 'reboot' && !plansReboot && !isAccepted('is rebooted'))))
       return `${describeCommand(command)}, which the approved plan does not contain`;
     if (command.action !== 'upgrade') continue;
-    const planned = tracks.flatMap(({ set }) => set?.changes ?? []);
+    const planned = nodePlans.flatMap(({ set }) => set?.changes ?? []);
     const extra = listPackagesChangedBy(command, facts).find(
       ({ name, to }) =>
         to !== undefined &&
@@ -124,10 +124,10 @@ function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: str
   return isGuestArrival(event, vmid, node) || getFaultEffect(event, 'moves-guest')?.vmid === vmid;
 }
 
-function listNamedGuests({ tracks, machines = [] }: Plan): readonly number[] {
+function listNamedGuests({ nodePlans, machines = [] }: Plan): readonly number[] {
   return [
-    ...tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]),
-    ...[...tracks, ...machines].flatMap(({ disrupts = [] }) => disrupts),
+    ...nodePlans.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]),
+    ...[...nodePlans, ...machines].flatMap(({ disrupts = [] }) => disrupts),
     ...machines.flatMap(({ steps }) =>
       steps.flatMap(({ guest, dependants = [] }) => [...(guest === undefined ? [] : [guest]), ...dependants]),
     ),

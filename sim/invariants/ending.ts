@@ -31,7 +31,7 @@ function findUnreportedOutage(
   const ours = new Set(
     before.flatMap(({ event }) => {
       if (event.type === 'guest.leaving') return [event.vmid];
-      return event.type === 'plan.made' ? event.plan.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)) : [];
+      return event.type === 'plan.made' ? event.plan.nodePlans.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)) : [];
     }),
   );
   const powers = new Map<string, LastState>();

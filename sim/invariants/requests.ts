@@ -47,7 +47,7 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
   const past = journal.filter(({ atMs }) => atMs <= fromMs + commandLatencyMs).map(({ event }) => event);
   // A machine that a revision has dropped from the plan is not left undone by the cancellation.
   const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' || event.type === 'plan.revised' ? [event.plan] : [])).at(-1);
-  for (const { node: name, steps, set } of [...(plan?.tracks ?? []), ...(plan?.machines ?? [])]) {
+  for (const { node: name, steps, set } of [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])]) {
     const machine = world.findNode(name) ?? world.findMachine(name);
     if (machine === undefined || past.some((event) => event.type === 'node.done' && event.node === name)) continue;
     const received = (action: string): boolean =>

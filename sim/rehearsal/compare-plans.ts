@@ -65,11 +65,11 @@ export function listCopyDifferences(real: DiscoveryWithPlan, copy: DiscoveryWith
 }
 
 function listPlanDifferences(real: Plan, copy: Plan): readonly string[] {
-  const order = (plan: Plan): string => plan.tracks.map((track) => track.node).join(', ') || 'no node';
+  const order = (plan: Plan): string => plan.nodePlans.map((nodePlan) => nodePlan.node).join(', ') || 'no node';
   if (order(real) !== order(copy)) return [`the node order: ${order(real)}; the simulation uses ${order(copy)}`];
-  return real.tracks.flatMap((track, index) => {
+  return real.nodePlans.flatMap((nodePlan, index) => {
     const steps = (plan: Plan): string =>
-      (plan.tracks[index]?.steps ?? []).map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' ')).join(', ');
-    return steps(real) === steps(copy) ? [] : [`the steps of ${track.node}: ${steps(real)}; the simulation uses ${steps(copy)}`];
+      (plan.nodePlans[index]?.steps ?? []).map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' ')).join(', ');
+    return steps(real) === steps(copy) ? [] : [`the steps of ${nodePlan.node}: ${steps(real)}; the simulation uses ${steps(copy)}`];
   });
 }

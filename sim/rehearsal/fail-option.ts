@@ -111,8 +111,8 @@ function parseGuestFault({ cluster, config, plan }: FaultTargets, [id = '', does
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
   if (!mayGuestBeRunning(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
-  const emptied = plan.tracks.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
-  const movesToFreeCapacity = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
+  const emptied = plan.nodePlans.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
+  const movesToFreeCapacity = plan.nodePlans.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
   if (!emptied && !movesToFreeCapacity)
     throw new InvalidFaultError(`${title} is not moved, because this plan does not evacuate its node ${guest.node}`);
   const method = chooseEvacuationMethod(guest, cluster, config);
@@ -140,7 +140,7 @@ function parseAptLocked(targets: FaultTargets, [node = '', step = 'upgrade']: re
 function parseAptFailing(targets: FaultTargets, [node = '', asked]: readonly string[]): ReturnType<FaultParser> {
   assertNodeExists(targets, node);
   const step = getPlannedStep(targets, node, 'upgrade');
-  const names = targets.plan.tracks.find((track) => track.node === node)?.set.changes.map((change) => change.name) ?? [];
+  const names = targets.plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.set.changes.map((change) => change.name) ?? [];
   const name = asked ?? names.find((candidate) => candidate === 'pve-manager') ?? names[0] ?? '';
   if (!names.includes(name)) throw new InvalidFaultError(`${name} is not pending on ${node}; the pending packages are ${names.join(', ')}`);
   return { step, action: { apt: 'failing-postinst', on: node, package: name } };
@@ -152,7 +152,7 @@ function assertNodeExists({ world }: FaultTargets, node: string): void {
 }
 
 function listStepKinds({ plan }: FaultTargets, node: string): readonly string[] {
-  return plan.tracks.find((track) => track.node === node)?.steps.map((step) => step.kind) ?? [];
+  return plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.steps.map((step) => step.kind) ?? [];
 }
 
 function getPlannedStep(targets: FaultTargets, node: string, kind: string): StepId {
@@ -165,7 +165,7 @@ function getPlannedStep(targets: FaultTargets, node: string, kind: string): Step
 function getDefaultStep(targets: FaultTargets, node: string): StepId {
   const own = listStepKinds(targets, node)[0];
   if (own !== undefined) return `pve/${node}/${own}`;
-  const other = targets.plan.tracks.find((track) => track.rebootReasons.length > 0) ?? targets.plan.tracks[0];
+  const other = targets.plan.nodePlans.find((nodePlan) => nodePlan.rebootReasons.length > 0) ?? targets.plan.nodePlans[0];
   if (other === undefined) throw new InvalidFaultError('the plan is empty, so there is no step that could fail');
   return `pve/${other.node}/${other.rebootReasons.length > 0 ? 'reboot' : (other.steps[0]?.kind ?? 'upgrade')}`;
 }

@@ -148,11 +148,11 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
  * Estimates progress mainly from guest moves, because rediscovering all guests after each move dominates the CPU time. Moves by
  * the HA manager produce no events and are not counted separately.
  */
-function createProgressTracker({ tracks }: Plan): (event: RunEvent) => RehearsalProgress {
+function createProgressTracker({ nodePlans }: Plan): (event: RunEvent) => RehearsalProgress {
   const workByNode = new Map(
-    tracks.map(({ node, guests }) => [
+    nodePlans.map(({ node, guests }) => [
       node,
-      1 + 2 * guests.filter(({ way }) => evacuationNeedsTargetNode(way) && way !== 'ha-manager').length,
+      1 + 2 * guests.filter(({ method }) => evacuationNeedsTargetNode(method) && method !== 'ha-manager').length,
     ]),
   );
   const work = [...workByNode.values()].reduce((sum, item) => sum + item, 0);
@@ -165,7 +165,7 @@ function createProgressTracker({ tracks }: Plan): (event: RunEvent) => Rehearsal
       before += workByNode.get(event.node) ?? 0;
       moved = 0;
     }
-    return { of: 'nodes', done: done.size, all: tracks.length, share: work === 0 ? 1 : Math.min(1, (before + moved) / work) };
+    return { of: 'nodes', done: done.size, all: nodePlans.length, share: work === 0 ? 1 : Math.min(1, (before + moved) / work) };
   };
 }
 

@@ -59,31 +59,31 @@ export async function rehearseEverySingleFault(
   options: TurnOptions,
   onProgress: (part: RehearsalProgress) => void,
 ): Promise<FaultInjectionResults> {
-  const turns = plan.tracks.flatMap((track, index): readonly Turn[] => {
-    const world = worlds.byNode.get(track.node);
+  const turns = plan.nodePlans.flatMap((nodePlan, index): readonly Turn[] => {
+    const world = worlds.byNode.get(nodePlan.node);
     if (world === undefined) return [];
-    const sample = sampleWorldGuests(world, config, track.node);
-    const own = track.node === scenario.ownNode;
-    const kinds = track.drained ? sample.kinds.filter((kind) => kind.node === track.node) : [];
-    const next = plan.tracks[index + 1]?.node;
+    const sample = sampleWorldGuests(world, config, nodePlan.node);
+    const own = nodePlan.node === scenario.ownNode;
+    const kinds = nodePlan.drained ? sample.kinds.filter((kind) => kind.node === nodePlan.node) : [];
+    const next = plan.nodePlans[index + 1]?.node;
     return [
       {
-        track,
+        nodePlan,
         sample,
         kinds,
-        nodeFaults: listNodeFaultsToTry(track, own, choosePeers(track.node, scenario.ownNode, world)),
+        nodeFaults: listNodeFaultsToTry(nodePlan, own, choosePeers(nodePlan.node, scenario.ownNode, world)),
         ...(next === undefined ? {} : { next }),
       },
     ];
   });
   const rehearsals = turns.reduce(
-    (sum, turn) => sum + turn.nodeFaults.length + turn.kinds.flatMap((kind) => listGuestFaultsToTry(kind, turn.track)).length,
+    (sum, turn) => sum + turn.nodeFaults.length + turn.kinds.flatMap((kind) => listGuestFaultsToTry(kind, turn.nodePlan)).length,
     0,
   );
   const chosen =
     rehearsals > maxRehearsals
       ? selectRepresentativeTurns(turns, scenario.ownNode)
-      : turns.map((turn): SelectedTurn => ({ turn, nodes: [turn.track.node], kinds: turn.kinds }));
+      : turns.map((turn): SelectedTurn => ({ turn, nodes: [turn.nodePlan.node], kinds: turn.kinds }));
   const all = chosen.reduce((sum, selected) => sum + listTurnFaults(selected).length, 0);
   let done = 0;
   const onFault = () => {
@@ -92,12 +92,12 @@ export async function rehearseEverySingleFault(
   };
   const outcomes: InjectedFaultOutcome[] = [];
   for (const selected of chosen) outcomes.push(...(await rehearseTurn(selected, scenario, worlds, options, onFault)));
-  const unreached = plan.tracks.map((track) => track.node).filter((node) => !worlds.byNode.has(node));
+  const unreached = plan.nodePlans.map((nodePlan) => nodePlan.node).filter((node) => !worlds.byNode.has(node));
   return { outcomes, sampled: [...describeRepresentativeNodes(chosen), ...describeGuestKinds(chosen)], unreached };
 }
 
 interface Turn {
-  readonly track: NodePlan;
+  readonly nodePlan: NodePlan;
   readonly sample: SampledWorld;
   /** The kinds of guest that leave this node. */
   readonly kinds: readonly GuestKindSample[];
@@ -121,7 +121,7 @@ function choosePeers(node: string, ownNode: string, world: WorldSpec): FaultPeer
 }
 
 function listTurnFaults({ turn, nodes, kinds }: SelectedTurn): readonly FaultToTry[] {
-  return [...(nodes.length > 0 ? turn.nodeFaults : []), ...kinds.flatMap((kind) => listGuestFaultsToTry(kind, turn.track))];
+  return [...(nodes.length > 0 ? turn.nodeFaults : []), ...kinds.flatMap((kind) => listGuestFaultsToTry(kind, turn.nodePlan))];
 }
 
 async function rehearseTurn(
@@ -131,10 +131,10 @@ async function rehearseTurn(
   options: TurnOptions,
   onFault: () => void,
 ): Promise<readonly InjectedFaultOutcome[]> {
-  const { track, sample, next } = chosen.turn;
+  const { nodePlan, sample, next } = chosen.turn;
   const faults = listTurnFaults(chosen);
   if (faults.length === 0) return [];
-  const reduced: Scenario = { ...scenario, world: sample.world, only: [track.node], do: [] };
+  const reduced: Scenario = { ...scenario, world: sample.world, only: [nodePlan.node], do: [] };
   const runOptions: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { nextNode: next }) };
   const config = await shortenTimeouts(reduced, sample.config, runOptions);
   const { cluster, plan } = await planSimulatedCluster(
@@ -197,11 +197,13 @@ function tryParseFault(text: string, targets: FaultTargets): RequestedFault | un
 function selectRepresentativeTurns(turns: readonly Turn[], ownNode: string): readonly SelectedTurn[] {
   const nodesByKind = new Map<string, string[]>();
   const guestsByKind = new Map<string, GuestKindSample>();
-  const getTurnKey = ({ track, sample }: Turn): string =>
+  const getTurnKey = ({ nodePlan, sample }: Turn): string =>
     // An empty node cannot represent one with guests, because no guest stops when it fails.
-    [track.node === ownNode, sample.kinds.some((kind) => kind.node === track.node), ...track.steps.map((step) => step.kind)].join(' ');
+    [nodePlan.node === ownNode, sample.kinds.some((kind) => kind.node === nodePlan.node), ...nodePlan.steps.map((step) => step.kind)].join(
+      ' ',
+    );
   for (const turn of turns) {
-    nodesByKind.set(getTurnKey(turn), [...(nodesByKind.get(getTurnKey(turn)) ?? []), turn.track.node]);
+    nodesByKind.set(getTurnKey(turn), [...(nodesByKind.get(getTurnKey(turn)) ?? []), turn.nodePlan.node]);
     for (const kind of turn.kinds) {
       const before = guestsByKind.get(kind.kind);
       guestsByKind.set(kind.kind, before === undefined ? kind : { ...before, count: before.count + kind.count });
@@ -209,8 +211,8 @@ function selectRepresentativeTurns(turns: readonly Turn[], ownNode: string): rea
   }
   return turns.map((turn) => ({
     turn,
-    nodes: [nodesByKind.get(getTurnKey(turn)) ?? []].filter((nodes) => nodes[0] === turn.track.node).flat(),
-    kinds: [...guestsByKind.values()].filter((kind) => kind.node === turn.track.node),
+    nodes: [nodesByKind.get(getTurnKey(turn)) ?? []].filter((nodes) => nodes[0] === turn.nodePlan.node).flat(),
+    kinds: [...guestsByKind.values()].filter((kind) => kind.node === turn.nodePlan.node),
   }));
 }
 

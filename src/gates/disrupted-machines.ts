@@ -80,7 +80,7 @@ export function listRestartedGuests(node: string, cluster: ClusterState, plan: P
 }
 
 function listEvacuatedWithRestart(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
-  const moved = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));
+  const moved = new Set(plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));
   return valueOrDefault(cluster.guests, [])
     .filter((guest) => mayGuestBeRunning(guest) && (guest.node === node || moved.has(guest.vmid)))
     .filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind));
@@ -92,7 +92,7 @@ function listStorageClients(node: string, cluster: ClusterState, config: Config)
 
 /** Lists the running guests that left the node according to the plan or to the HA manager, which also knows of unplanned moves. */
 function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | undefined): readonly GuestFacts[] {
-  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
+  const planned = plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
   const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
   const hasLeft = (guest: GuestFacts) =>
     planned.some(({ vmid }) => vmid === guest.vmid) ||

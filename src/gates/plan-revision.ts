@@ -95,8 +95,8 @@ function listPlanWidenings({ admitted, revised, withdrawnOn }: PlanRevisionReque
   return [...inTurns, ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? [])];
 }
 
-function listTurns({ tracks, machines = [] }: Plan): readonly Turn[] {
-  return [...tracks, ...machines];
+function listTurns({ nodePlans, machines = [] }: Plan): readonly Turn[] {
+  return [...nodePlans, ...machines];
 }
 
 function listPackageWidenings(old: Turn | undefined, turn: Turn, withdrawnOn: string | undefined): readonly PlanWidening[] {

@@ -61,38 +61,43 @@ export function forecastStorageOutages(
   const outages: StorageOutage[] = [];
   for (const provider of providers) {
     const identity = provider === undefined ? nodeToMachineIdentity(node) : guestToMachineIdentity(provider);
-    const providerWay = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
+    const providerMethod = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
     const consumers = listGuestsUsingMachineStorage(identity, cluster).map((guest) => ({
       guest,
-      outcome: decideConsumerOutcome(providerWay, {
-        way: chooseEvacuationMethod(guest, cluster, config),
+      outcome: decideConsumerOutcome(providerMethod, {
+        method: chooseEvacuationMethod(guest, cluster, config),
         isLocal: guest.node === node.name,
         votes: providesQuorumVote(guestToMachineIdentity(guest), cluster),
       }),
     }));
     if (consumers.length === 0) continue;
     const storages = listStoragesServedByMachine(identity, cluster);
-    outages.push({ ...(provider === undefined ? {} : { provider }), moves: evacuationNeedsTargetNode(providerWay), storages, consumers });
+    outages.push({
+      ...(provider === undefined ? {} : { provider }),
+      moves: evacuationNeedsTargetNode(providerMethod),
+      storages,
+      consumers,
+    });
     for (const { guest, outcome } of consumers) if (outcome === 'stopped') providers.add(guest);
   }
   return outages;
 }
 
 interface Consumer {
-  readonly way: EvacuationMethod;
+  readonly method: EvacuationMethod;
   /** True if the guest runs on the node that is being patched. */
   readonly isLocal: boolean;
   /** True if the guest is the quorum device, whose vote the cluster needs while the node is down. */
   readonly votes: boolean;
 }
 
-function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, votes }: Consumer): GuestOutcomeInStorageOutage {
+function decideConsumerOutcome(providerMethod: EvacuationMethod, { method, isLocal, votes }: Consumer): GuestOutcomeInStorageOutage {
   if (!isLocal && votes) return 'stalled';
-  if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
-  if (evacuationNeedsTargetNode(providerWay)) return 'stalled';
+  if (method === 'leave') return isLocal && providerMethod === 'leave' ? 'rebooted' : 'accepted';
+  if (evacuationNeedsTargetNode(providerMethod)) return 'stalled';
   // A guest on the node being patched may be stopped with or without HA. A guest on another node can be stopped only with the `shutdown`
   // method, not through HA.
-  return (isLocal ? isShutdownMethod(way) : way === 'shutdown') ? 'stopped' : 'stalled';
+  return (isLocal ? isShutdownMethod(method) : method === 'shutdown') ? 'stopped' : 'stalled';
 }
 
 /** Lists the guests on other nodes that must be shut down because their storage is unavailable during this node's reboot. */

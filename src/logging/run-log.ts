@@ -311,7 +311,7 @@ function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (k
 }
 
 function formatPlanOrder(plan: Plan): string {
-  const order = [...plan.tracks, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
+  const order = [...plan.nodePlans, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
   return `${order.length === 0 ? describeEmptyPlan(plan) : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
 }
 

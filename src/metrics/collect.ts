@@ -156,8 +156,8 @@ export function forecastNextRun(
 ): NextRunForecast {
   // Planning the migrations of a large cluster takes seconds, so it is skipped when no reboot is due.
   if (!isScheduled || !clusterState.nodes.some((node) => isRebootPending(buildNodeMetrics(node)))) return { isScheduled, reboots: [] };
-  const { tracks } = stages.nodes.plan(clusterState, config, []);
-  return { isScheduled, reboots: tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length > 0 ? [node] : [])) };
+  const { nodePlans } = stages.nodes.plan(clusterState, config, []);
+  return { isScheduled, reboots: nodePlans.flatMap(({ node, rebootReasons }) => (rebootReasons.length > 0 ? [node] : [])) };
 }
 
 function isRebootPending({ rebootDue }: NodeMetrics): boolean {
@@ -205,7 +205,7 @@ function getRunResult(state: RunState, isRunActive: boolean): RunResult {
 export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetrics {
   const result = getRunResult(state, isRunActive);
   const memoryByVmid = new Map(
-    state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? [],
+    state.plan?.nodePlans.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? [],
   );
   const arrived = state.guests.filter(({ end }) => end === 'arrived');
   const moved = arrived.filter(({ how }) => how === 'live-migration' || how === 'restart-migration');

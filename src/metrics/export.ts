@@ -113,7 +113,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
 
   /** Records when the node's oldest pending security fix was published. This needs the downloaded packages, and runs in the background. */
   const recordOldestFix = (node: string, state: RunState): void => {
-    const set = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.set;
+    const set = state.plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.set;
     const facts = clusterState?.nodes.find(({ name }) => name === node);
     if (set === undefined || facts === undefined) return;
     enqueueUpdate(async (history) => {

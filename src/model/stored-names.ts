@@ -11,7 +11,6 @@
  * - `page`: the web UI.
  * - `wish`: a request to pause or cancel, or an action of the web UI. `told` says that the request was delivered.
  * - `whole`: dpkg was in a clean state, or a journal is intact.
- * - `track`, `tracks`: the plan for one node. `way` is how a guest leaves its node.
  * - `what`, `seen`, `next`: the headline, evidence and advice of a finding or pause.
  * - `left`: skipped machines, or work that remains. `lift` is how to stop a machine from being skipped.
  * - `gets`: what a plan does to a machine.
@@ -33,6 +32,8 @@ export const storedNames = {
   onBehalfOf: 'sake',
   offlineServices: 'doors',
   hasMessages: 'told',
+  nodePlans: 'tracks',
+  method: 'way',
 } as const;
 
 const storedEventTypes = { 'change.made': 'loan.taken', 'change.reverted': 'loan.returned' } as const;
@@ -49,6 +50,14 @@ interface Layout {
 
 export const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMessages: true } as const;
 
+export const planLayout = {
+  nodePlans: { guests: { method: true } },
+} as const;
+
+export const savedPlanLayout = {
+  ...planLayout,
+} as const;
+
 export const runStatusLayout = {
   temporaryChanges: temporaryChangeLayout,
 } as const;
@@ -58,14 +67,20 @@ export const runReportLayout = {
   temporaryChanges: temporaryChangeLayout,
 } as const;
 
+export const rehearsalLayout = {
+  plan: planLayout,
+} as const;
+
 /** The layout of every `--json` output that has none of its own. */
 export const commandOutputLayout = {
   change: false,
   lostDrain: { recordedChanges: temporaryChangeLayout },
+  plan: planLayout,
 } as const;
 
 const eventLayout = {
   change: temporaryChangeLayout,
+  plan: planLayout,
 } as const;
 
 type PlainName = keyof typeof storedNames;

@@ -264,8 +264,8 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
 }
 
 function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
-  const { tracks = [], machines = [], left = [] } = state.plan ?? {};
-  const nodes = tracks.map(({ node, steps, set, rebootReasons, note }): NameValuePair => {
+  const { nodePlans = [], machines = [], left = [] } = state.plan ?? {};
+  const nodes = nodePlans.map(({ node, steps, set, rebootReasons, note }): NameValuePair => {
     const cephDaemons = listPlannedCephRestarts(steps);
     const security = countSecurityUpdates(set);
     const packages = `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
@@ -284,7 +284,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     ...getNotificationRunFields(state, atMs),
     kind: 'started',
     severity: 'info',
-    outcome: `started: ${formatMachineCounts([...tracks, ...machines])}`,
+    outcome: `started: ${formatMachineCounts([...nodePlans, ...machines])}`,
     text: '',
     ...buildFullAndBriefNotificationFacts(
       [...order, ...left.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],

@@ -34,10 +34,10 @@ export function buildUpcomingRunNotification(
   atMs: number,
   { startsMs, plan, findings, approval, earlier }: UpcomingRun,
 ): NotificationMessage {
-  const { tracks, machines = [] } = plan;
+  const { nodePlans, machines = [] } = plan;
   const base = { ...origin, atMs, kind: 'planned' as const };
   const when = formatWeekdayTime(startsMs);
-  const what = `${when}: ${formatMachineCounts([...tracks, ...machines])}`;
+  const what = `${when}: ${formatMachineCounts([...nodePlans, ...machines])}`;
   const blocker = findings.find(isBlockingFinding);
   const skip: NameValuePair = ['to skip it', `proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
   const lines = [...listPlanFacts(plan, earlier), skip];
@@ -85,16 +85,16 @@ export function buildUpcomingRunNotification(
 }
 
 function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly NameValuePair[] {
-  const { tracks, machines = [] } = plan;
+  const { nodePlans, machines = [] } = plan;
   const skipped = plan.left.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
   const restarted = machines.filter(({ steps }) =>
     steps.some(({ kind, guest }) => getStepKindWithoutStage(kind) === 'restart' && guest === undefined),
   );
-  const reboots = [...tracks.filter(({ rebootReasons }) => rebootReasons.length > 0), ...restarted].map(({ node }) => node);
-  const order = [...tracks, ...machines].map(({ node }) => node);
+  const reboots = [...nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0), ...restarted].map(({ node }) => node);
+  const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     [
-      `${chooseNodeOrMachineLabel([...tracks, ...machines])}s`,
+      `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
       `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
     ],
     ['reboots', reboots.length === 0 ? 'none expected' : formatTruncatedList(reboots)],
@@ -111,7 +111,7 @@ export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunStat
     titles.set(duration, [...(titles.get(duration) ?? []), title]);
   }
   // With `drain: when-rebooting`, the plan does not list the guests of a node.
-  const undecided = plan.tracks.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
+  const undecided = plan.nodePlans.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
     ? ['other guests may also have downtime, which is decided just before their node reboots']
     : [];
   return [...[...titles].map(([duration, names]) => `${formatTruncatedList(names)} ${duration}`), ...undecided].join('; ') || 'none';

@@ -101,7 +101,9 @@ export function buildClusterMap(state: RunState, layout: ClusterLayout | undefin
     lastMoves: new Map(state.guests.map((move) => [move.vmid, move])),
     observedNodes: findObservedNodes(state, layout?.takenAtMs ?? 0),
     haHomes: new Map(
-      state.plan?.tracks.flatMap(({ node, guests }) => guests.flatMap(({ vmid, way }) => (way === 'ha-manager' ? [[vmid, node]] : []))),
+      state.plan?.nodePlans.flatMap(({ node, guests }) =>
+        guests.flatMap(({ vmid, method }) => (method === 'ha-manager' ? [[vmid, node]] : [])),
+      ),
     ),
     patchSteps: new Map(machineSteps.flatMap((step) => (step.guest === undefined ? [] : [[step.guest.vmid, step]]))),
     failedTitles: new Set(state.nodesDone.flatMap(({ node, failed }) => (failed === true ? node : []))),
@@ -109,7 +111,7 @@ export function buildClusterMap(state: RunState, layout: ClusterLayout | undefin
   const guests = listKnownGuests(state, layout).flatMap((guest) => mapGuest(guest, facts) ?? []);
   const nodes = new Set([
     ...(layout?.nodes ?? []),
-    ...(state.plan?.tracks ?? []).map(({ node }) => node),
+    ...(state.plan?.nodePlans ?? []).map(({ node }) => node),
     ...guests.flatMap(({ node, target }) => [node, target ?? node]),
   ]);
   nodes.delete(unknownNode);
@@ -153,7 +155,7 @@ function takesMachineDown(step: Step): boolean {
 function listKnownGuests({ plan, guests: moves }: RunState, layout: ClusterLayout | undefined): readonly LayoutGuest[] {
   const candidates: readonly LayoutGuest[] = [
     ...(layout?.guests ?? []),
-    ...(plan?.tracks ?? []).flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, node }))),
+    ...(plan?.nodePlans ?? []).flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, node }))),
     ...moves.map(({ vmid, title, from }) => ({ vmid, title, node: from })),
     ...(plan?.machines ?? []).flatMap(({ node: title, steps }) =>
       steps.flatMap(({ guest }) => (guest === undefined ? [] : { vmid: guest.vmid, title, node: unknownNode })),

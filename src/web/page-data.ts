@@ -137,7 +137,7 @@ function formatRecentLog(entries: readonly JournalEntry[]): DisplayedRun['recent
  */
 function stripRunDetails(state: RunState): RunState {
   const { plan } = state;
-  const tracks = plan?.tracks.map((nodePlan) => ({ ...nodePlan, set: emptyPackageSet }));
+  const nodePlans = plan?.nodePlans.map((nodePlan) => ({ ...nodePlan, set: emptyPackageSet }));
   const steps = new Map(
     [...state.steps].map(([id, stepState]) => [
       id,
@@ -145,7 +145,7 @@ function stripRunDetails(state: RunState): RunState {
     ]),
   );
   const stripped = { steps, waves: [], findings: [], guests: [], returned: [], clockPeriods: [], droppedSteps: [] };
-  return { ...state, ...stripped, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
+  return { ...state, ...stripped, ...(plan === undefined || nodePlans === undefined ? {} : { plan: { ...plan, nodePlans } }) };
 }
 
 async function addStepProgress(store: StateStore, stored: WebUiStoredData): Promise<WebUiStoredData> {

@@ -10,6 +10,7 @@ import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../src/engine/journal/run-state-reducer.ts';
 import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import { planLayout, toStored } from '../../src/model/stored-names.ts';
 import { clusterState } from '../builders.ts';
 import { runFakeCli } from './fake-environment.ts';
 
@@ -160,7 +161,7 @@ test('plan passes on each requested node once', async () => {
 });
 
 const digest = computePlanDigest(plan);
-const otherPlan: Plan = { ...plan, tracks: plan.tracks.slice(1) };
+const otherPlan: Plan = { ...plan, nodePlans: plan.nodePlans.slice(1) };
 
 test('plan prints its digest only when the plan can be run', async () => {
   assert.match(
@@ -169,7 +170,7 @@ test('plan prints its digest only when the plan can be run', async () => {
   );
   assert.doesNotMatch((await runFakeCli(['plan'], { actions: planning(blocker) })).out, /--plan/);
   const { out } = await runFakeCli(['plan', '--json'], { actions: planning() });
-  assert.deepEqual(JSON.parse(out), { digest, blocked: false, findings: [], plan: JSON.parse(JSON.stringify(plan)) });
+  assert.deepEqual(JSON.parse(out), { digest, blocked: false, findings: [], plan: JSON.parse(JSON.stringify(toStored(plan, planLayout))) });
 });
 
 test('plan diff lists the differences per node between stored, file and fresh plans', async () => {
@@ -183,7 +184,7 @@ test('plan diff lists the differences per node between stored, file and fresh pl
   assert.match(out, /^order\n {2}- pve2, pve1\n {2}\+ pve1\npve2\n {2}- steps: /);
   const json = await runFakeCli(['plan', 'diff', digest, digest, '--json'], { actions: { readSavedPlan: () => Promise.resolve(plan) } });
   assert.deepEqual(JSON.parse(json.out), []);
-  const file = JSON.stringify({ digest, plan });
+  const file = JSON.stringify({ digest, plan: toStored(plan, planLayout) });
   const same = await runFakeCli(['plan', 'diff', digest, '/tmp/plan.json'], {
     actions: { readSavedPlan: () => Promise.resolve(plan) },
     environment: { readText: () => Promise.resolve(file) },
@@ -356,7 +357,7 @@ for (const answer of ['', 'n', 'yeah', undefined])
   });
 
 test('run does not prompt when there is nothing to do', async () => {
-  const idle = { ...plan, tracks: [] };
+  const idle = { ...plan, nodePlans: [] };
   const actions = { ...planning(), plan: () => Promise.resolve({ cluster: clusterState(), findings: [], plan: idle }) };
   const { exit, err, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions });
   assert.deepEqual({ exit, err, asked }, { exit: 0, err: 'Nothing was started.\n', asked: ['readRuns', 'plan {"nodes":[]}'] });
@@ -402,7 +403,7 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
     /^<6>run 20261122-0400-3fa9 of homelab: 2 nodes patched/,
     /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/,
   ],
-  [{ kind: 'nothing-to-do', findings: [], plan: { ...plan, tracks: [] } }, 0, /^<6>nothing to do/, /Nothing to do: pve3\./],
+  [{ kind: 'nothing-to-do', findings: [], plan: { ...plan, nodePlans: [] } }, 0, /^<6>nothing to do/, /Nothing to do: pve3\./],
   [{ kind: 'leaving', state: running }, 0, /^<6>pve1 is rebooting; the run continues when it is back/, /^pve1 is rebooting/],
   [{ kind: 'blocked', findings: [blocker] }, 3, /^<3>nothing was started: 1 problem found/, /^A run cannot start: 1 reason/],
   [{ kind: 'paused', state: paused }, 4, /^<6>run 20261122-0400-3fa9 of homelab: paused/, /^run 20261122-0400-3fa9 of homelab: paused/],

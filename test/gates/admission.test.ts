@@ -22,8 +22,8 @@ const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as con
 const plan = buildTestPlan();
 const digest = 'e1ff2239af0f';
 const approval = { digest, plan };
-const otherPackages = buildTestPlan({ tracks: [buildTestNodePlan({ set: buildPackageSet({ removals: ['libold1'] }) })] });
-const withReboot = buildTestPlan({ tracks: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
+const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ removals: ['libold1'] }) })] });
+const withReboot = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
 
 const finding = (check: string, severity: Finding['severity']): Finding => ({ check, severity, subject: '', what: '', seen: '', next: '' });
 const warning = finding('subscription', 'warning');
@@ -57,7 +57,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<RunAdmissionRequest>, 
 
   'no approval': [{ config: approvedPlans }, 'blocked'],
   'no approval with go-on': [{ config: continueOnChange }, 'blocked'],
-  'no approval and nothing to do': [{ config: approvedPlans, plan: buildTestPlan({ tracks: [] }) }, 'admit'],
+  'no approval and nothing to do': [{ config: approvedPlans, plan: buildTestPlan({ nodePlans: [] }) }, 'admit'],
   'the approved plan': [{ config: approvedPlans, approval }, 'admit'],
   'the approved plan when it is no longer kept': [{ config: approvedPlans, approval: { digest } }, 'admit'],
   'other packages than approved': [{ config: approvedPlans, approval, plan: otherPackages }, 'blocked'],

@@ -96,13 +96,13 @@ test('a storage server without dependants disrupts only itself', () => {
 });
 
 test('a drain disrupts only the guests of its node if the plan lists no moves', () => {
-  const tracks = plan.tracks.map(({ out: _out, ...track }) => track);
-  assert.deepEqual(listNames(nodeStep('drain'), clusterState, { ...plan, tracks }), ['pve1', 'moves', 'stops', 'managed']);
+  const nodePlans = plan.nodePlans.map(({ out: _out, ...track }) => track);
+  assert.deepEqual(listNames(nodeStep('drain'), clusterState, { ...plan, nodePlans }), ['pve1', 'moves', 'stops', 'managed']);
 });
 
 test('a drain also disrupts a container that makes room on another node', () => {
   const out = [{ vmid: 208, title: '', from: 'pve2', to: 'pve3', bytes: 1 }];
-  const withRoom = { ...plan, tracks: plan.tracks.map((track) => ({ ...track, out })) };
+  const withRoom = { ...plan, nodePlans: plan.nodePlans.map((nodePlan) => ({ ...nodePlan, out })) };
   assert.deepEqual(listNames(nodeStep('drain'), clusterState, withRoom), ['pve1', 'moves', 'stops', 'managed', 'makes-room']);
   assert.deepEqual(
     listRestartedGuests('pve3', clusterState, withRoom, config).map(({ name }) => name),

@@ -17,7 +17,7 @@ const approvedPlans = { ...config, timer: 'approved-plans' } as const;
 const goOn = { ...config, moved_packages: 'go-on' } as const;
 const bound = { approved: 'e1ff2239af0f' };
 
-const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ tracks: [buildTestNodePlan(changes)] });
+const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ nodePlans: [buildTestNodePlan(changes)] });
 const machine = (changes: Partial<MachinePlan> = {}): Plan => buildTestPlan({ machines: [buildTestMachinePlan(changes)] });
 const hooks = (...list: readonly Partial<PlannedHook>[]): Plan =>
   buildTestPlan({ hooks: list.map((hook) => ({ name: 'pool', before: ['/bin/out'], after: ['/bin/in'], subjects: ['pve2'], ...hook })) });
@@ -45,11 +45,11 @@ for (const [title, admitted, revised] of [
   ['the same plan', rebooting, rebooting],
   ['fewer packages', node(), noPackages],
   ['a reboot that is no longer needed', rebooting, node()],
-  ['a further live migration', node(), node({ guests: [{ vmid: 130, title: 'vm 130', way: 'live-migration' }] })],
+  ['a further live migration', node(), node({ guests: [{ vmid: 130, title: 'vm 130', method: 'live-migration' }] })],
   ['a restart of a guest that was to be stopped', node({ disrupts: [guest('stop')] }), node({ disrupts: [guest('restart')] })],
   [
     'a guest that the run has moved to a later node',
-    buildTestPlan({ tracks: [buildTestNodePlan({ node: 'pve3', disrupts: [guest('restart')] }), buildTestNodePlan()] }),
+    buildTestPlan({ nodePlans: [buildTestNodePlan({ node: 'pve3', disrupts: [guest('restart')] }), buildTestNodePlan()] }),
     node({ disrupts: [guest('restart')] }),
   ],
   ['Ceph restarts in place of a reboot', rebooting, node({ steps: [ceph('1')] })],

@@ -71,7 +71,11 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   ],
   'plan.revised': [
     [
-      { type: 'plan.revised', plan: { takenAtMs: 0, tracks: [], left: [] }, added: ['pve2: is rebooted', 'pve2: shuts down vm 101 (db)'] },
+      {
+        type: 'plan.revised',
+        plan: { takenAtMs: 0, nodePlans: [], left: [] },
+        added: ['pve2: is rebooted', 'pve2: shuts down vm 101 (db)'],
+      },
       'info',
       'plan revised; pve2: is rebooted; pve2: shuts down vm 101 (db)',
     ],
@@ -100,7 +104,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   ],
   'plan.made': [
     [{ type: 'plan.made', plan }, 'info', 'plan: pve2, then pve1; not planned: pve3 (nothing pending, no reboot due)'],
-    [{ type: 'plan.made', plan: { ...plan, tracks: [], left: [] } }, 'info', 'plan: nothing to do'],
+    [{ type: 'plan.made', plan: { ...plan, nodePlans: [], left: [] } }, 'info', 'plan: nothing to do'],
   ],
   'step.started': [
     [

@@ -47,6 +47,7 @@ test('writes every event of every release back as it was read', () => {
     const { event } = JSON.parse(line) as { readonly event: unknown };
     const translated = fromStoredEvent(event);
     assert.doesNotMatch(JSON.stringify(translated), /"(loan|sake|doors|told)":|"type":"loan/);
+    assert.doesNotMatch(JSON.stringify(translated), /"(tracks|way)":/);
     assert.equal(JSON.stringify(toStoredEvent(translated)), JSON.stringify(event));
   }
 });

@@ -200,7 +200,7 @@ test('sends no urgent alert for a requested pause', () => {
 test('notifies only at the end when the plan is empty', () => {
   const empty: readonly TimedEvent[] = [
     ...untilFinished.slice(0, 1),
-    [1, { type: 'plan.made', plan: { takenAtMs: 0, tracks: [], left: [] } }],
+    [1, { type: 'plan.made', plan: { takenAtMs: 0, nodePlans: [], left: [] } }],
     [2, { type: 'run.finished', patched: [], left: [] }],
   ];
   assert.deepEqual(received(empty), ['info finished | nothing to do (homelab)']);

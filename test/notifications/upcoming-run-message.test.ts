@@ -9,9 +9,9 @@ import { buildUpcomingRunNotification } from '../../src/notifications/upcoming-r
 import { beganAtMs, plan, toRunState, step, track, untilFinished } from '../report/run-fixtures.ts';
 
 const guests: readonly GuestEvacuation[] = [
-  { vmid: 101, title: 'vm 101 (db)', way: 'live-migration' },
-  { vmid: 108, title: 'vm 108 (license)', way: 'shutdown' },
-  { vmid: 200, title: 'ct 200 (web)', way: 'restart-migration', restarts: true },
+  { vmid: 101, title: 'vm 101 (db)', method: 'live-migration' },
+  { vmid: 108, title: 'vm 108 (license)', method: 'shutdown' },
+  { vmid: 200, title: 'ct 200 (web)', method: 'restart-migration', restarts: true },
 ];
 const steps = (['drain', 'upgrade', 'stop-guests', 'reboot', 'rejoin', 'return'] as const).map((kind) => step('pve2', kind));
 const ofAGuest = (word: string) => ({
@@ -20,7 +20,7 @@ const ofAGuest = (word: string) => ({
 });
 const coming: Plan = {
   ...plan,
-  tracks: [track('pve2', { guests, steps })],
+  nodePlans: [track('pve2', { guests, steps })],
   machines: [{ stage: 'guests', node: 'ct 200 (web)', gets: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
   left: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
 };

@@ -144,7 +144,7 @@ test('logs a finding as one line at the level of its severity', () => {
 test('shows soft reboots in a plan, the normal reboot time, and why the others are normal', () => {
   const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
   const restarts = (steps: NodePlan['steps'], earlier: readonly RunState[] = []) =>
-    formatPlan({ ...plan, tracks: [{ ...track('pve2'), steps }], left: [] }, plain, earlier);
+    formatPlan({ ...plan, nodePlans: [{ ...track('pve2'), steps }], left: [] }, plain, earlier);
   assert.match(restarts([{ ...reboot, by: 'soft' }]), /\n +as a soft reboot\n/);
   assert.match(
     restarts([{ ...reboot, by: 'soft' }], [toRunState(untilFinished)]),
@@ -177,7 +177,7 @@ test('prints one line per node when the plan fits', () => {
   const inPlace = track('pve2', { steps: track('pve2').steps.slice(2, 3), rebootReasons: [], drained: false });
   assert.equal(
     formatPlan(
-      { ...plan, tracks: [inPlace, { ...inPlace, node: 'pve1', note: 'last, because proxroll runs here' }] },
+      { ...plan, nodePlans: [inPlace, { ...inPlace, node: 'pve1', note: 'last, because proxroll runs here' }] },
       { width: 90, colour: false },
     ),
     lines(`
@@ -193,11 +193,11 @@ test('names a guest that will be stopped, and does not count unknown memory as z
   const text = formatPlan(
     {
       ...plan,
-      tracks: [
+      nodePlans: [
         track('pve2', {
           guests: [
-            { vmid: 7, title: 'vm 107 (old)', way: 'shutdown' },
-            { vmid: 8, title: 'vm 108', way: 'live-migration' },
+            { vmid: 7, title: 'vm 107 (old)', method: 'shutdown' },
+            { vmid: 8, title: 'vm 108', method: 'live-migration' },
           ],
         }),
       ],
@@ -214,7 +214,7 @@ test('names a guest that is stopped because its disks are on a machine', () => {
     { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', node: 'nas', why: '', awaited: '', dependants: [shop] },
   ] as const;
   const text = formatPlan(
-    { takenAtMs: 0, tracks: [], machines: [{ stage: 'machines', node: 'nas', steps, gets: ['2 packages'] }], left: [] },
+    { takenAtMs: 0, nodePlans: [], machines: [{ stage: 'machines', node: 'nas', steps, gets: ['2 packages'] }], left: [] },
     plain,
   );
   assert.match(text, /^ {2}nas +2 packages; stopped during the update: vm 140 \(shop\)$/m);
@@ -222,7 +222,7 @@ test('names a guest that is stopped because its disks are on a machine', () => {
 
 test('reports an empty plan', () => {
   assert.equal(
-    formatPlan({ ...plan, tracks: [] }, plain),
+    formatPlan({ ...plan, nodePlans: [] }, plain),
     lines(`
     Nothing to do: pve3.
     `),

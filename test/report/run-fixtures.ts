@@ -63,9 +63,9 @@ export const afterKinds = ['reboot', 'rejoin', 'maintenance-off', 'return'] as c
 
 const gib = 1024 ** 3;
 const moving: readonly GuestEvacuation[] = [
-  { vmid: 101, title: 'vm 101 (db)', way: 'live-migration', memoryBytes: 16 * gib },
-  { vmid: 102, title: 'vm 102 (mail)', way: 'ha-manager', memoryBytes: 7.5 * gib },
-  { vmid: 200, title: 'ct 200 (web)', way: 'restart-migration', memoryBytes: gib / 2 },
+  { vmid: 101, title: 'vm 101 (db)', method: 'live-migration', memoryBytes: 16 * gib },
+  { vmid: 102, title: 'vm 102 (mail)', method: 'ha-manager', memoryBytes: 7.5 * gib },
+  { vmid: 200, title: 'ct 200 (web)', method: 'restart-migration', memoryBytes: gib / 2 },
 ];
 
 export function track(node: string, more: Partial<NodePlan> = {}): NodePlan {
@@ -83,7 +83,7 @@ export function track(node: string, more: Partial<NodePlan> = {}): NodePlan {
 
 export const plan: Plan = {
   takenAtMs: beganAtMs,
-  tracks: [track('pve2', { guests: moving }), track('pve1', { note: 'last, because proxroll runs here' })],
+  nodePlans: [track('pve2', { guests: moving }), track('pve1', { note: 'last, because proxroll runs here' })],
   left: [{ subject: 'pve3', why: 'nothing pending, no reboot due' }],
 };
 

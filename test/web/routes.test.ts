@@ -192,7 +192,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
   on(
     toJournalEntries(untilFinished),
     async ({ get, store, now, press, skip }) => {
-      const old = { ...plan, takenAtMs: now() - 3_600_000, tracks: plan.tracks.slice(0, 1) };
+      const old = { ...plan, takenAtMs: now() - 3_600_000, nodePlans: plan.nodePlans.slice(0, 1) };
       await savePlanByDigest(store, old, []);
       const digest = await savePlanByDigest(store, { ...plan, takenAtMs: now() }, [
         { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
@@ -216,7 +216,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
     {
       root: {
         holds: [],
-        approved: { digest: computePlanDigest({ ...plan, tracks: plan.tracks.slice(0, 1) }), by: 'anna@pam' },
+        approved: { digest: computePlanDigest({ ...plan, nodePlans: plan.nodePlans.slice(0, 1) }), by: 'anna@pam' },
         requiresApproval: true,
         nextRunAtMs: Date.UTC(2026, 10, 29, 4),
       },

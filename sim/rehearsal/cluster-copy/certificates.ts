@@ -36,7 +36,7 @@ export function addCertificatesToWorld(
     else if (guest !== undefined) guests[machine?.vmid ?? place] = withGuestAgent({ ...guest, inside: { ...guest.inside, ...tlsParts } });
   };
   for (const [name, settings] of Object.entries(config.certificates)) {
-    const steps = machines.find((track) => track.steps.some(({ certificate }) => certificate === name))?.steps ?? [];
+    const steps = machines.find((machinePlan) => machinePlan.steps.some(({ certificate }) => certificate === name))?.steps ?? [];
     const leftMs = steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'issue') ? dayMs : 300 * dayMs;
     const { on, user, certificate, key, provisioner } = settings.ca;
     if (on !== undefined) addToHost(on, { authority: { user, certificate, key, step: provisioner !== undefined } });

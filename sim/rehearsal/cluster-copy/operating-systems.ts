@@ -24,14 +24,16 @@ export function addOperatingSystemsToWorld(
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const [vmid, name] = [Number(id), spec.name ?? ''];
     if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];
-    const track = machines.find(({ steps }) => steps.some(({ guest }) => guest?.vmid === vmid));
-    if (track === undefined && !needsNoUpdate(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
-    const inside = buildOsSpec(track, findMachineConfigByVmid(config, vmid)?.[1].kind);
+    const machinePlan = machines.find(({ steps }) => steps.some(({ guest }) => guest?.vmid === vmid));
+    if (machinePlan === undefined && !needsNoUpdate(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
+    const inside = buildOsSpec(machinePlan, findMachineConfigByVmid(config, vmid)?.[1].kind);
     return [id, { ...spec, inside, config: { ...spec.config, ...(spec.kind === 'lxc' ? {} : { agent: '1' }) } }];
   });
   const others = listConfiguredMachines(config).flatMap(([name, { host, kind }]): readonly (readonly [string, MachineSpec])[] => {
-    const track = machines.find(({ node }) => node === name);
-    return host === undefined || (track === undefined && !needsNoUpdate(name)) ? [] : [[host, { name, ...buildOsSpec(track, kind) }]];
+    const machinePlan = machines.find(({ node }) => node === name);
+    return host === undefined || (machinePlan === undefined && !needsNoUpdate(name))
+      ? []
+      : [[host, { name, ...buildOsSpec(machinePlan, kind) }]];
   });
   return { ...world, guests: Object.fromEntries(guests), ...(others.length === 0 ? {} : { machines: Object.fromEntries(others) }) };
 }
@@ -39,17 +41,17 @@ export function addOperatingSystemsToWorld(
 /**
  * Builds the operating system of one machine.
  *
- * @param track The machine's plan, or `undefined` if it is up to date.
+ * @param machinePlan The machine's plan, or `undefined` if it is up to date.
  */
-function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
-  const stepKinds = track?.steps.map((step) => getStepKindWithoutStage(step.kind)) ?? [];
+function buildOsSpec(machinePlan: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
+  const stepKinds = machinePlan?.steps.map((step) => getStepKindWithoutStage(step.kind)) ?? [];
   const isApt = stepKinds.every((word) => !/^(dnf|apk)-/.test(word));
   const servesFiles = kind !== 'pbs' && stepKinds.includes('close');
   return {
     ...(kind === 'linux' ? {} : { product: kind }),
     ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
     ...(servesFiles ? { services: ['smbd.service'] } : {}),
-    pending: (track?.set?.changes ?? []).map(({ name, from, to, origin, namesCves }) => ({
+    pending: (machinePlan?.set?.changes ?? []).map(({ name, from, to, origin, namesCves }) => ({
       name,
       ...(from === undefined ? {} : { from }),
       to,

@@ -22,11 +22,11 @@ export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Pla
 /**
  * Builds the spec of one device.
  *
- * @param track The device's plan, or `undefined` if it is up to date.
+ * @param machinePlan The device's plan, or `undefined` if it is up to date.
  */
-function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDeviceSpec {
-  const { version, isWayOut, model } = track?.steps[0]?.device ?? {};
-  const isConsole = version === undefined && track?.steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'backup') === true;
+function buildDeviceSpec(name: string, machinePlan: MachinePlan | undefined): UnifiDeviceSpec {
+  const { version, isWayOut, model } = machinePlan?.steps[0]?.device ?? {};
+  const isConsole = version === undefined && machinePlan?.steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'backup') === true;
   return {
     name,
     type: isConsole ? 'udm' : isWayOut === true ? 'ugw' : 'uap',

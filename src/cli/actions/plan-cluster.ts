@@ -29,7 +29,7 @@ export async function performDryRun(
   options.onFindings(findings);
   if (findings.some(isBlockingFinding)) return { kind: 'blocked', findings };
   if (isEmptyPlan(plan)) return { kind: 'nothing-to-do', findings, plan };
-  const refused = [...plan.tracks, ...(plan.machines ?? [])]
+  const refused = [...plan.nodePlans, ...(plan.machines ?? [])]
     .map((machinePlan) => `${machinePlan.node}: ${machinePlan.steps.map((step) => step.kind).join(', ')}`)
     .join('; ');
   return { kind: 'dry-run', findings, plan, refused };

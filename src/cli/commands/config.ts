@@ -54,7 +54,8 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     .option('--json', 'print every setting as JSON')
     .action(async ({ all, json }: { all?: true; json?: true }) => {
       const effective = await session.config();
-      if (json) session.printJson(effective);
+      // The configuration has its own keys, which are never translated.
+      if (json) session.printJson<object>(effective);
       else session.print(formatConfigAsYaml(effective, all === true ? 'all' : 'changed'));
     });
   config

@@ -4,6 +4,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
 import type { RunRequest } from '../../engine/lifecycle/run-request.ts';
@@ -113,7 +114,7 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
  */
 const stringList = z.array(z.string());
 const comparablePlanSchema = z.looseObject({
-  tracks: z.array(
+  nodePlans: z.array(
     z.looseObject({
       node: z.string(),
       steps: z.array(z.looseObject({ kind: z.string() })),
@@ -124,7 +125,7 @@ const comparablePlanSchema = z.looseObject({
       }),
       rebootReasons: stringList,
       drained: z.boolean(),
-      guests: z.array(z.looseObject({ title: z.string(), way: z.string() })),
+      guests: z.array(z.looseObject({ title: z.string(), method: z.string() })),
     }),
   ),
   left: z.array(z.object({ subject: z.string(), why: z.string() })),
@@ -134,7 +135,7 @@ const comparablePlanSchema = z.looseObject({
 function parsePlanFile(text: string): Plan | undefined {
   let document: unknown;
   try {
-    document = JSON.parse(text);
+    document = fromStored(JSON.parse(text), commandOutputLayout);
   } catch {
     return undefined;
   }

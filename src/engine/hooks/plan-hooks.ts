@@ -11,7 +11,7 @@ import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { PlannedMachine } from '../runtime.ts';
 
 export function listPlannedHooks(plan: Plan, cluster: ClusterState, config: Config): readonly PlannedHook[] {
-  const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((turn): readonly Step[] => turn.steps);
+  const steps = [...plan.nodePlans, ...(plan.machines ?? [])].flatMap((turn): readonly Step[] => turn.steps);
   return listHooksOfSteps(steps, plan, cluster, config);
 }
 

@@ -141,7 +141,7 @@ export async function buildFullPlan(
 ): Promise<Plan> {
   const { config, stages } = runtime;
   const nodes = stages.nodes.plan(cluster, config, only);
-  const plan = { ...nodes, tracks: nodes.tracks.map((nodePlan) => withDisruptedGuests(nodePlan, nodes, cluster, config)) };
+  const plan = { ...nodes, nodePlans: nodes.nodePlans.map((nodePlan) => withDisruptedGuests(nodePlan, nodes, cluster, config)) };
   const others = await planMachines(runtime, cluster, only, plan, (machine) => !over.has(machine));
   const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
   const full: Plan = {
@@ -200,7 +200,7 @@ async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
   const planned = plan.machines?.map(({ node }) => node) ?? [];
   const begun = new Set([...state.nodesDone.map(({ node }) => node), ...planned.filter((node) => hasTurnBegun(node, context))]);
   const isWanted = (machine: string) => !begun.has(machine) && (planned.includes(machine) || !isRunBoundToPlan(state, config));
-  const remaining = { ...plan, tracks: plan.tracks.filter(({ node }) => !begun.has(node)) };
+  const remaining = { ...plan, nodePlans: plan.nodePlans.filter(({ node }) => !begun.has(node)) };
   const cluster = await context.refreshClusterState();
   // Without the list of guests, every guest would drop out of the plan. The old plans are safe, because an upgrade checks its packages.
   if (!cluster.guests.known) return;

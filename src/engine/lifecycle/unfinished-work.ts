@@ -11,7 +11,9 @@ import type { RunContext } from '../run-context.ts';
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
   const isInterrupted = ({ node }: { readonly node: string }) => !isMachineFinishedOrSkipped(node, context);
-  const nodes = (state.plan?.tracks ?? []).filter(isInterrupted).map(({ node }) => ({ node, left: describeInterruptedNode(node, state) }));
+  const nodes = (state.plan?.nodePlans ?? [])
+    .filter(isInterrupted)
+    .map(({ node }) => ({ node, left: describeInterruptedNode(node, state) }));
   const machines = await Promise.all(
     (state.plan?.machines ?? [])
       .filter(isInterrupted)

@@ -64,9 +64,9 @@ export function selectGuestsPatchedBeforeNodes(machinePlans: readonly MachinePla
  */
 export function markGuestsToPatchBeforeNodes(
   machines: readonly PlannedMachine[],
-  { tracks }: Pick<Plan, 'tracks'>,
+  { nodePlans }: Pick<Plan, 'nodePlans'>,
 ): readonly MachinePlan[] {
-  const methods = new Map(tracks.flatMap(({ guests }) => guests.map(({ vmid, way }) => [vmid, way] as const)));
+  const methods = new Map(nodePlans.flatMap(({ guests }) => guests.map(({ vmid, method }) => [vmid, method] as const)));
   const scheduled = machines.map((machine) => schedule(machine, methods));
   const notes = new Map<MachinePlan, string>();
   for (const stage of new Set(scheduled.map((machinePlan) => machinePlan.stage))) {

@@ -62,7 +62,7 @@ export function admitNodeSteps(node: string, steps: readonly Step[], cluster: Cl
 export async function admitConfiguredHooks(context: RunContext): Promise<void> {
   const plan = getAdmittedPlan(context);
   const done = new Set(context.state().nodesDone.map(({ node }) => node));
-  const turns = [...plan.tracks, ...(plan.machines ?? [])].filter(({ node }) => !done.has(node));
+  const turns = [...plan.nodePlans, ...(plan.machines ?? [])].filter(({ node }) => !done.has(node));
   const named = new Set([
     wholeRunSubject.title,
     ...turns.flatMap((turn) => [turn.node, ...listDisruptedGuests(turn).map(({ title }) => title)]),

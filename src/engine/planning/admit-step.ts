@@ -15,7 +15,7 @@ import { listGuestsDisruptedBySteps } from './disrupted-guests.ts';
 export async function admitGuestsOfStep(step: Step, cluster: ClusterState, context: RunContext): Promise<void> {
   const { plan } = context.state();
   if (plan === undefined) return;
-  const announced = plan.tracks.flatMap(listDisruptedGuests);
+  const announced = plan.nodePlans.flatMap(listDisruptedGuests);
   const guests = listGuestsDisruptedBySteps([step], plan, cluster, context.runtime.config);
   if (guests.some((guest) => !isDisruptionCovered(guest, announced))) await admitNodeSteps(step.node, [step], cluster, context);
 }

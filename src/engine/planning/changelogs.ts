@@ -18,7 +18,7 @@ const totalTimeoutMs = 60_000;
  * @param shell - The shell of the local node.
  */
 export async function fetchPlanChangelogs(shell: HostShell, plan: Plan, clock: Clock): Promise<readonly PackageChangeWithChangelog[]> {
-  const nodes = new Set(plan.tracks.map(({ node }) => node));
+  const nodes = new Set(plan.nodePlans.map(({ node }) => node));
   const changes = listPlannedPackageChanges(plan);
   const onNodes = changes.filter((change) => change.nodes.some((name) => nodes.has(name)));
   const notOnNodes = unknownValue('changelogs are fetched only for packages on nodes');

@@ -24,6 +24,7 @@ import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, 
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
+import { planLayout, toStored } from '../../model/stored-names.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -57,7 +58,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
     throw new RunStartRefusedError(verdict);
   }
   await writeFileToRunDirectory(ports.store, run, 'snapshot.json', cluster);
-  await writeFileToRunDirectory(ports.store, run, 'plan.json', plan);
+  await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(plan, planLayout));
   await context.record({ type: 'plan.made', plan, findings });
   if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
 }

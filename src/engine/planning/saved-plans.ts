@@ -4,6 +4,7 @@
 import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
+import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { buildRunCliArguments, type RunRequest } from '../lifecycle/run-request.ts';
 
@@ -26,7 +27,7 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
   // Only full plans are saved with findings, and the web UI shows the newest of them. A partial or trial plan must therefore not replace a
   // saved full plan that has the same digest.
   if (findings === undefined) for (const other of duplicates) if ((await readPlan(store, other))?.findings !== undefined) return digest;
-  await store.write(getPlanPath(name), `${JSON.stringify({ ...plan, findings })}\n`);
+  await store.write(getPlanPath(name), `${JSON.stringify(toStored({ ...plan, findings }, savedPlanLayout))}\n`);
   const expired = names
     .filter((other) => !duplicates.includes(other))
     .slice(0, Math.max(0, names.length - duplicates.length + 1 - maxSavedPlans));
@@ -72,7 +73,7 @@ async function readPlan(
 ): Promise<{ readonly plan: Plan; readonly findings?: readonly Finding[] } | undefined> {
   const text = await store.read(getPlanPath(name));
   if (text === undefined) return undefined;
-  const { findings, ...plan } = JSON.parse(text) as Plan & { readonly findings?: readonly Finding[] };
+  const { findings, ...plan } = fromStored(JSON.parse(text), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
   return findings === undefined ? { plan } : { plan, findings };
 }
 

@@ -11,7 +11,7 @@ import type { EvacuationMethod } from './evacuation-method.ts';
 import type { GuestFacts } from './guest.ts';
 
 export interface DiskCapacityOptions {
-  readonly way?: EvacuationMethod;
+  readonly method?: EvacuationMethod;
   /** The bytes that running copies will write, keyed by `NODE/STORAGE`. */
   readonly copying?: Readonly<Record<string, number>>;
   /** Says whether to refuse a nearly full storage. Use `allow` for a guest that is returning to the node that held its disks before. */
@@ -41,10 +41,10 @@ export function findDiskCapacityObstacles(
   cluster: ClusterState,
   options: DiskCapacityOptions,
 ): readonly string[] {
-  const { way } = options;
-  // Local disks are copied only by a disk migration or by the HA manager. An undefined method (`way`) also means that the HA manager
+  const { method } = options;
+  // Local disks are copied only by a disk migration or by the HA manager. An undefined method also means that the HA manager
   // migrates the guest.
-  if (way !== undefined && way !== 'ha-manager' && way !== 'disk-migration') return [];
+  if (method !== undefined && method !== 'ha-manager' && method !== 'disk-migration') return [];
   return [...getBytesToCopyByStorage(guest, target, cluster)].flatMap(([storage, bytes]) => {
     const capacity = getDiskCapacity(target, storage, cluster, options);
     if (capacity === undefined) return [];

@@ -4,7 +4,7 @@ import { hasLocalDisks, isFullyReplicated, isEfiDisk, listLocalDisks } from './d
 import type { ClusterState } from '../cluster/cluster-state.ts';
 
 /**
- * The methods by which a guest is taken off its node. Plans store the method in the field `way`.
+ * The methods by which a guest is taken off its node.
  *
  * - `live-migration`: a running VM is migrated.
  * - `replica-migration`: a running VM is migrated to a node with a recent replica of its local disks.

@@ -37,7 +37,7 @@ export interface MigrationCheckOptions extends DiskCapacityOptions {
    */
   readonly haMaintenance?: 'refuse' | 'allow';
   /** The evacuation method. If it is missing, the HA manager migrates the guest together with its disks. */
-  readonly way?: EvacuationMethod;
+  readonly method?: EvacuationMethod;
   readonly disks?: DiskMigrationLimits;
   /** The nodes in `never_migrate_to`. Pass an empty list for a guest that is returning to its original node. */
   readonly forbiddenTargets?: readonly string[] | undefined;
@@ -81,7 +81,7 @@ export function createCompatibilityCheck(
       ...findReplicationObstacles(guest, target.name, cluster, options),
       ...(hasLocalVolumes ? findDiskCapacityObstacles(guest, target.name, cluster, options) : []),
       ...findMappingObstacles(guest, target.name, cluster),
-      ...findMissingHostPaths(guest, target, cluster, options.way),
+      ...findMissingHostPaths(guest, target, cluster, options.method),
       ...unmet.hardware,
       ...findHaRuleObstacles(guest, target.name, cluster),
       ...unmet.platform,
@@ -108,9 +108,9 @@ interface HostRequirements {
   readonly vncClipboard?: boolean | undefined;
 }
 
-function getHostRequirements(guest: GuestFacts, { way, olderTargets }: MigrationCheckOptions): HostRequirements {
+function getHostRequirements(guest: GuestFacts, { method, olderTargets }: MigrationCheckOptions): HostRequirements {
   // The CPU model and QEMU version do not matter for a container, because it restarts on the target.
-  const isLive = guest.kind === 'qemu' && (way === undefined || isLiveMigration(way, guest));
+  const isLive = guest.kind === 'qemu' && (method === undefined || isLiveMigration(method, guest));
   const migration = { source: guest.node, isLive, allowsOlderQemu: olderTargets === 'allow' };
   if (!guest.config.known) return migration;
   const { volumes, bridges, processors = 1, boundFrom = 0, cpuType, machine, vncClipboard } = guest.config.value;
@@ -183,7 +183,7 @@ export function findReasonsGuestCannotMove(
   if (guest.lock !== undefined) reasons.push(`the guest is locked (${guest.lock})`);
   if (!guest.status.known) reasons.push(`its state is unknown (${guest.status.why})`);
   else if (guest.status.value.kind === 'odd') reasons.push(`its state is ${guest.status.value.word}`);
-  else if (guest.status.value.kind === 'paused' && options.way === 'restart-elsewhere')
+  else if (guest.status.value.kind === 'paused' && options.method === 'restart-elsewhere')
     reasons.push('it is paused, and a paused VM cannot be shut down');
   if (!guest.config.known) return [...reasons, `its config is unknown (${guest.config.why})`];
   const { volumes, heldImages = [] } = guest.config.value;
@@ -211,11 +211,12 @@ function listPinningDevices(
   guest: GuestFacts,
   { pinnedBy, mapped = [] }: GuestConfig,
   cluster: ClusterState,
-  { way }: MigrationCheckOptions,
+  { method }: MigrationCheckOptions,
 ): readonly string[] {
   const canMigrate = (key: string): boolean => {
     const device = mapped.find((candidate) => candidate.key === key);
-    if (way === undefined || isLiveMigration(way, guest)) return device?.kind === 'pci' && findMapping(device, cluster)?.live === true;
+    if (method === undefined || isLiveMigration(method, guest))
+      return device?.kind === 'pci' && findMapping(device, cluster)?.live === true;
     return device !== undefined || key === 'amd-sev' || key === 'intel-tdx';
   };
   return pinnedBy.filter((key) => !canMigrate(key));
@@ -270,14 +271,18 @@ function getLinkSet(node: NodeFacts | undefined): ReadonlySet<string> | undefine
  * Checks whether the guest's evacuation method can handle its local disks. HA migrations are not checked, because they always copy local
  * disks.
  */
-function findLocalDiskObstacles(guest: GuestFacts, cluster: ClusterState, { way, disks = {} }: MigrationCheckOptions): readonly string[] {
-  if (way === undefined || way === 'ha-manager' || way === 'replica-migration') return [];
+function findLocalDiskObstacles(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  { method, disks = {} }: MigrationCheckOptions,
+): readonly string[] {
+  if (method === undefined || method === 'ha-manager' || method === 'replica-migration') return [];
   // Linked clones are reported by `findLinkedCloneObstacles`.
   const local = listLocalDisks(guest, cluster).filter(({ cloneOf }) => cloneOf === undefined);
   if (local.length === 0 || isFullyReplicated(guest, cluster)) return [];
   // A live migration reuses the replica on the target, so only the disks without a replica are copied.
-  if (way === 'disk-migration')
-    return findDiskCopyObstacles(guest, isLiveMigration(way, guest) ? listUnreplicatedDisks(guest, cluster) : local, cluster, disks);
+  if (method === 'disk-migration')
+    return findDiskCopyObstacles(guest, isLiveMigration(method, guest) ? listUnreplicatedDisks(guest, cluster) : local, cluster, disks);
   return local.filter((disk) => !isEfiDisk(disk)).map((disk) => `${disk.key} is on local storage (${disk.storage ?? ''})`);
 }
 
@@ -286,10 +291,10 @@ function findReplicationObstacles(
   guest: GuestFacts,
   target: string,
   cluster: ClusterState,
-  { way, disks = {} }: MigrationCheckOptions,
+  { method, disks = {} }: MigrationCheckOptions,
 ): readonly string[] {
-  if (way === undefined || way === 'ha-manager' || !isGuestReplicated(guest)) return [];
-  if (isFullyReplicated(guest, cluster) || isLiveMigration(way, guest)) return findReplicaObstacles(guest, target, cluster, disks);
+  if (method === undefined || method === 'ha-manager' || !isGuestReplicated(guest)) return [];
+  if (isFullyReplicated(guest, cluster) || isLiveMigration(method, guest)) return findReplicaObstacles(guest, target, cluster, disks);
   return [];
 }
 

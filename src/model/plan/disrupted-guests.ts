@@ -14,11 +14,11 @@ export function listDisruptedGuests(turn: NodePlan | MachinePlan): readonly Disr
   return sortByVmid(dependants.map(({ vmid, title }) => ({ vmid, title, effect: 'stop' })));
 }
 
-function toDisruptedGuests({ vmid, title, way, restarts }: GuestEvacuation): readonly DisruptedGuest[] {
-  if (way === 'block') return [];
-  if (!evacuationNeedsTargetNode(way)) return [{ vmid, title, effect: 'stop' }];
+function toDisruptedGuests({ vmid, title, method, restarts }: GuestEvacuation): readonly DisruptedGuest[] {
+  if (method === 'block') return [];
+  if (!evacuationNeedsTargetNode(method)) return [{ vmid, title, effect: 'stop' }];
   // Plans saved by 0.1.0 lack `restarts`.
-  return restarts === true || way.startsWith('restart-') ? [{ vmid, title, effect: 'restart' }] : [];
+  return restarts === true || method.startsWith('restart-') ? [{ vmid, title, effect: 'restart' }] : [];
 }
 
 /** Lists the disrupted guests that are not among the node's evacuated guests, such as those on other nodes that lose their storage. */

@@ -11,9 +11,9 @@ export interface PlannedPackageChange extends Omit<PackageChange, 'origin'> {
 export type PackageChangeWithChangelog = PlannedPackageChange & { readonly changelog: QueryResult<string> };
 
 /** Lists the plan's package changes, sorted by name. Machines that upgrade a package between the same two versions share one entry. */
-export function listPlannedPackageChanges({ tracks, machines = [] }: Plan): readonly PlannedPackageChange[] {
+export function listPlannedPackageChanges({ nodePlans, machines = [] }: Plan): readonly PlannedPackageChange[] {
   const found = new Map<string, PlannedPackageChange>();
-  for (const { node, set } of [...tracks, ...machines])
+  for (const { node, set } of [...nodePlans, ...machines])
     for (const change of set?.changes ?? []) {
       const { name, from, to } = change;
       const key = `${name} ${from ?? ''} ${to}`;

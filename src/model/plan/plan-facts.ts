@@ -40,11 +40,11 @@ interface PlanFact {
 
 type MachineFact = Omit<PlanFact, 'about'>;
 
-function listPlanFacts({ tracks, machines = [], left, hooks = [] }: Plan): readonly PlanFact[] {
-  const order = [...tracks, ...machines].map(({ node }) => node);
+function listPlanFacts({ nodePlans, machines = [], left, hooks = [] }: Plan): readonly PlanFact[] {
+  const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     { about: 'order', data: ['order', order], what: order.join(', ') },
-    ...tracks.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
+    ...nodePlans.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...hooks.map((hook) => ({
       about: `hook ${hook.name}`,
@@ -68,10 +68,10 @@ function listNodeFacts(nodePlan: NodePlan): readonly MachineFact[] {
       .map(formatCephDaemon)
       .map((name) => ({ data: ['ceph-restart', name], what: `restarts the Ceph daemon ${name}` })),
     { data: ['drained', drained], what: drained ? 'is drained before the upgrade' : 'is upgraded without being drained' },
-    ...guests.map(({ title, way, memoryBytes }) => ({
-      data: ['guest', title, way, memoryBytes],
-      what: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
-      exactly: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${memoryBytes} bytes`}`,
+    ...guests.map(({ title, method, memoryBytes }) => ({
+      data: ['guest', title, method, memoryBytes],
+      what: `${title}: ${method}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
+      exactly: `${title}: ${method}${memoryBytes === undefined ? '' : `, ${memoryBytes} bytes`}`,
     })),
     ...listAdditionalDisruptedGuests(nodePlan).map((guest) => ({
       data: ['disrupts', guest.title, guest.effect],
@@ -200,7 +200,7 @@ function formatDifference({ about, change, what }: PlanDifference): string {
 
 /** Shortens a long list of differences: added and dropped machines are only named, and changed packages are only counted. */
 function summarizeDifferences(before: Plan, after: Plan): readonly string[] {
-  const listMachines = ({ tracks, machines = [] }: Plan) => [...tracks, ...machines].map(({ node }) => node);
+  const listMachines = ({ nodePlans, machines = [] }: Plan) => [...nodePlans, ...machines].map(({ node }) => node);
   const [oldMachines, newMachines] = [new Set(listMachines(before)), new Set(listMachines(after))];
   const added = [...newMachines].filter((name) => !oldMachines.has(name));
   const dropped = [...oldMachines].filter((name) => !newMachines.has(name));

@@ -9,7 +9,7 @@ export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
   readonly takenAtMs: number;
   /** The nodes in the order in which they are patched. The local node comes last. */
-  readonly tracks: readonly NodePlan[];
+  readonly nodePlans: readonly NodePlan[];
   /** The guests, devices and other machines that are not cluster nodes, in the order in which they are patched. */
   readonly machines?: readonly MachinePlan[];
   readonly left: readonly SkippedMachine[];
@@ -80,11 +80,11 @@ export interface MachinePlan {
  */
 export function listGuestsLeavingBeforeUpgrade({ steps, guests }: Pick<NodePlan, 'steps' | 'guests'>): readonly GuestEvacuation[] {
   const isSpared = steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
-  return isSpared ? guests.filter(({ way }) => !isShutdownMethod(way)) : guests;
+  return isSpared ? guests.filter(({ method }) => !isShutdownMethod(method)) : guests;
 }
 
-export function isEmptyPlan({ tracks, machines = [] }: Plan): boolean {
-  return tracks.length === 0 && machines.length === 0;
+export function isEmptyPlan({ nodePlans, machines = [] }: Plan): boolean {
+  return nodePlans.length === 0 && machines.length === 0;
 }
 
 export interface DisruptedGuest {
@@ -97,7 +97,7 @@ export interface DisruptedGuest {
 export interface GuestEvacuation {
   readonly vmid: number;
   readonly title: string;
-  readonly way: EvacuationMethod;
+  readonly method: EvacuationMethod;
   /** True if the guest is restarted. Plans saved by proxroll 0.1.0 do not have this field. */
   readonly restarts?: true;
   readonly memoryBytes?: number;
@@ -195,7 +195,7 @@ export function getNoUpgradeSkipReason({ skipped }: PackageSet): SkipReason {
 
 /** Lists the updates that `upgrade: security` leaves out on the machines that the plan does patch. */
 export function listSkippedUpdatesOfPlannedMachines(plan: Plan | undefined): readonly SkippedMachine[] {
-  return [...(plan?.tracks ?? []), ...(plan?.machines ?? [])].flatMap(({ node, set }) =>
+  return [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].flatMap(({ node, set }) =>
     set?.skipped === undefined ? [] : [{ subject: node, why: formatSkippedUpdates(set.skipped) }],
   );
 }

@@ -8,7 +8,7 @@ import { isDisruptionCovered, listDisruptedGuests, sortByVmid } from './disrupte
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from './plan.ts';
 
 export function reviseNodePlan(plan: Plan, node: string, revise: (nodePlan: NodePlan) => NodePlan): Plan {
-  return { ...plan, tracks: plan.tracks.map((nodePlan) => (nodePlan.node === node ? revise(nodePlan) : nodePlan)) };
+  return { ...plan, nodePlans: plan.nodePlans.map((nodePlan) => (nodePlan.node === node ? revise(nodePlan) : nodePlan)) };
 }
 
 export function reviseMachinePlan(plan: Plan, machine: string, revise: (machinePlan: MachinePlan) => MachinePlan): Plan {
@@ -21,7 +21,7 @@ export function reviseMachinePlan(plan: Plan, machine: string, revise: (machineP
 /** Replaces a node's plan, but keeps its migrations, which were solved for all nodes together. */
 export function replaceNodePlan(plan: Plan, fresh: NodePlan): Plan {
   // A guest that the run has moved here from another node stays listed under that node.
-  const known = new Set(plan.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
+  const known = new Set(plan.nodePlans.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
   return reviseNodePlan(plan, fresh.node, (old) => ({
     ...old,
     ...fresh,

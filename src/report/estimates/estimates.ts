@@ -66,7 +66,7 @@ export function estimateNodeUpdateDurationMs(
   node: string,
   earlierRuns: readonly RunState[],
 ): number | undefined {
-  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
   return nodePlan === undefined ? undefined : sumMedianDurations(nodePlan.steps, state, buildStepDurationStats(earlierRuns));
 }
 
@@ -79,7 +79,7 @@ function sumMedianDurations(steps: readonly Step[], state: Pick<RunState, 'plan'
 /** Estimates the duration of a run, or returns `undefined` if one of its long steps has never been measured. */
 export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState[]): number | undefined {
   const stats = buildStepDurationStats(earlierRuns);
-  const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((nodePlan): readonly Step[] => nodePlan.steps);
+  const steps = [...plan.nodePlans, ...(plan.machines ?? [])].flatMap((nodePlan): readonly Step[] => nodePlan.steps);
   const turnsMs = sumMedianDurations(steps, { plan }, stats);
   // All nodes refresh their package lists and download packages in parallel at the start of the run, so these steps count only once.
   const [refresh, fetch] = (['refresh', 'fetch'] as const).map((kind) => stats.estimate('', kind)?.p50 ?? 0);
@@ -97,16 +97,16 @@ export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunStat
   const stats = buildStepDurationStats(earlierRuns);
   const estimateRange = (steps: readonly Step[], from: number, to: number) =>
     sumMedianDurations(steps.slice(from, to), { plan }, stats) ?? 'unknown';
-  const nodeDowntimes = plan.tracks.flatMap((nodePlan) => {
+  const nodeDowntimes = plan.nodePlans.flatMap((nodePlan) => {
     const { steps, guests, rebootReasons } = nodePlan;
     const stopped = Math.max(findStepIndex(steps, 'drain'), findStepIndex(steps, 'stop-guests')) + 1;
     const additional = listAdditionalDisruptedGuests(nodePlan).map(({ title, effect }): EstimatedDowntime => ({
       title,
       for: effect === 'restart' ? 'restart' : estimateRange(steps, stopped, findStepIndex(steps, 'return')),
     }));
-    const evacuated = guests.flatMap(({ title, way, restarts }): readonly EstimatedDowntime[] => {
-      if (isShutdownMethod(way)) return [{ title, for: estimateRange(steps, stopped, findStepIndex(steps, 'return')) }];
-      if (way === 'leave' && rebootReasons.length > 0)
+    const evacuated = guests.flatMap(({ title, method, restarts }): readonly EstimatedDowntime[] => {
+      if (isShutdownMethod(method)) return [{ title, for: estimateRange(steps, stopped, findStepIndex(steps, 'return')) }];
+      if (method === 'leave' && rebootReasons.length > 0)
         return [{ title, for: estimateRange(steps, findStepIndex(steps, 'reboot'), findStepIndex(steps, 'return')) }];
       return restarts === true ? [{ title, for: 'restart' }] : [];
     });

@@ -114,7 +114,7 @@ function getSamples(state: RunState): readonly Sample[] {
 
 /** Returns the total memory of the guests that are planned to leave a node, or `undefined` if it is unknown for any of them. */
 export function getEvacuatedMemoryBytes(state: Pick<RunState, 'plan'>, node: string): number | undefined {
-  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
   if (nodePlan === undefined || !nodePlan.drained) return undefined;
   const bytes = listGuestsLeavingBeforeUpgrade(nodePlan).map((guest) => guest.memoryBytes);
   return bytes.includes(undefined) ? undefined : bytes.reduce<number>((sum, item) => sum + (item ?? 0), 0);

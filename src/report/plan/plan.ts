@@ -38,20 +38,20 @@ import { describePlannedHook } from '../../model/run/hook.ts';
 export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, earlierRuns: readonly RunState[] = []): string {
   const colourize = createColourizer(colour);
   const stats = buildStepDurationStats(earlierRuns);
-  const { tracks, machines = [] } = plan;
+  const { nodePlans, machines = [] } = plan;
   const skipped = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
-  const names = [...[...tracks, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
+  const names = [...[...nodePlans, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   const moves = describePlannedMigrations(plan.moves);
   return [
-    ...(tracks.length === 0
+    ...(nodePlans.length === 0
       ? []
       : [
           colourize('bold', plan.manualNode === undefined ? 'nodes, one at a time' : 'manual maintenance'),
           ...formatTurns(
-            tracks.map((nodePlan, index) => describeNodePlan(nodePlan, index, tracks, stats)),
+            nodePlans.map((nodePlan, index) => describeNodePlan(nodePlan, index, nodePlans, stats)),
             nameWidth,
             width,
           ),
@@ -102,10 +102,10 @@ export interface MachinePlanDescription {
 export function describeNodePlan(
   nodePlan: NodePlan,
   index: number,
-  tracks: readonly NodePlan[],
+  nodePlans: readonly NodePlan[],
   stats = buildStepDurationStats([]),
 ): MachinePlanDescription {
-  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], listUnmovableGuests(nodePlan, tracks), stats) };
+  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, nodePlans[index - 1], listUnmovableGuests(nodePlan, nodePlans), stats) };
 }
 
 export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
@@ -131,12 +131,12 @@ function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number
 }
 
 /** Lists the guests that proxroll would have to migrate but has found no target for. The preflight checks report why. */
-function listUnmovableGuests({ guests, out }: NodePlan, tracks: readonly NodePlan[]): readonly GuestEvacuation[] {
+function listUnmovableGuests({ guests, out }: NodePlan, nodePlans: readonly NodePlan[]): readonly GuestEvacuation[] {
   if (out === undefined) return [];
-  const moved = new Set(tracks.flatMap((nodePlan) => (nodePlan.out ?? []).map(({ title }) => title)));
+  const moved = new Set(nodePlans.flatMap((nodePlan) => (nodePlan.out ?? []).map(({ title }) => title)));
   return guests.filter(
-    ({ title, way, memoryBytes }) =>
-      evacuationNeedsTargetNode(way) && way !== 'ha-manager' && memoryBytes !== undefined && !moved.has(title),
+    ({ title, method, memoryBytes }) =>
+      evacuationNeedsTargetNode(method) && method !== 'ha-manager' && memoryBytes !== undefined && !moved.has(title),
   );
 }
 
@@ -192,11 +192,11 @@ function describePackages({ set }: NodePlan): string {
  */
 function describeGuests({ guests, steps }: NodePlan, targets: readonly string[]): readonly string[] {
   if (guests.length === 0) return [];
-  const moving = guests.filter((guest) => evacuationNeedsTargetNode(guest.way));
+  const moving = guests.filter((guest) => evacuationNeedsTargetNode(guest.method));
   const titles = (...methods: readonly EvacuationMethod[]) =>
-    guests.filter((guest) => methods.includes(guest.way)).map((guest) => guest.title);
+    guests.filter((guest) => methods.includes(guest.method)).map((guest) => guest.title);
   const restarted = guests
-    .filter(({ way, restarts }) => restarts === true || way === 'restart-migration' || way === 'restart-elsewhere')
+    .filter(({ method, restarts }) => restarts === true || method === 'restart-migration' || method === 'restart-elsewhere')
     .map((guest) => guest.title);
   return [
     ...(moving.length === 0 ? [] : [[`moves ${pluralize(moving.length, 'guest')}, ${formatGuestMemory(moving)}`, ...targets].join(', ')]),
@@ -245,13 +245,13 @@ function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
  */
 export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]): string {
   if (isEmptyPlan(plan)) return chooseEmptyPlanHeadline(plan);
-  const { tracks, machines = [] } = plan;
-  const packages = [...tracks, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
-  const reboots = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
-  const cephRestarts = listPlannedCephRestarts(tracks.flatMap(({ steps }) => steps)).length;
+  const { nodePlans, machines = [] } = plan;
+  const packages = [...nodePlans, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
+  const reboots = nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
+  const cephRestarts = listPlannedCephRestarts(nodePlans.flatMap(({ steps }) => steps)).length;
   const ms = estimateRunDurationMs(plan, earlierRuns);
   return [
-    ...formatMachineCountsByKind([...tracks, ...machines]),
+    ...formatMachineCountsByKind([...nodePlans, ...machines]),
     ...(packages === 0 ? [] : [pluralize(packages, 'package')]),
     ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
     ...(cephRestarts === 0 ? [] : [pluralize(cephRestarts, 'Ceph daemon restart')]),

@@ -5,6 +5,7 @@
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
+import { rehearsalLayout, toStored } from '../../model/stored-names.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
@@ -187,5 +188,5 @@ function formatElapsed(ms: number): string {
 
 /** Builds the output of `proxroll rehearse --json`. */
 export function buildRehearsalJson({ rehearsed, singleFaults, scenarioText: _saved, ...report }: RehearsalReport): object {
-  return { ...report, ...rehearsed, ...omitUndefined({ singleFaults }) };
+  return toStored({ ...report, ...rehearsed, ...omitUndefined({ singleFaults }) }, rehearsalLayout);
 }

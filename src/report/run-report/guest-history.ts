@@ -182,7 +182,7 @@ function collectFailureDetails(entries: readonly JournalEntry[]): ReadonlyMap<st
 }
 
 function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefined {
-  for (const { guests } of state.plan?.tracks ?? []) {
+  for (const { guests } of state.plan?.nodePlans ?? []) {
     const guest = guests.find((other) => other.vmid === vmid);
     if (guest !== undefined) return guest.memoryBytes;
   }
@@ -194,11 +194,11 @@ function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefin
  * the guest left its node.
  */
 function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
-  return (state.plan?.tracks ?? []).flatMap(({ node, guests }) => {
+  return (state.plan?.nodePlans ?? []).flatMap(({ node, guests }) => {
     const drain = state.steps.get(buildNodeStepId(node, 'drain'));
     if (drain?.status !== 'done' || drain.managed !== undefined) return [];
     return guests
-      .filter((guest) => guest.way === 'ha-manager')
+      .filter((guest) => guest.method === 'ha-manager')
       .map(({ vmid, title }) => ({
         vmid,
         title,

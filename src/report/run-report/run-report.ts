@@ -220,7 +220,7 @@ function buildNodeReport(
 ): NodeReport {
   const { node } = row;
   const spans = all.filter((span) => span.node === node && !sharedKinds.has(span.kind));
-  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
   const upgrade = state.steps.get(`pve/${node}/upgrade`);
   const machine = state.plan?.machines?.find((other) => other.node === node);
   const set: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
@@ -257,7 +257,7 @@ function buildPlannedTurn(state: RunState, nodePlan: NodePlan, earlierRuns: read
     rebootReasons: nodePlan.rebootReasons,
     ...omitUndefined({ rebootBy: nodePlan.steps.map(getFastRebootMethod).find((by) => by !== undefined) }),
     guests: nodePlan.guests.length,
-    guestsGoingDown: nodePlan.guests.filter(({ way }) => !evacuationNeedsTargetNode(way)).length,
+    guestsGoingDown: nodePlan.guests.filter(({ method }) => !evacuationNeedsTargetNode(method)).length,
     ...omitUndefined({ expectedMs, note: nodePlan.note }),
   };
 }

@@ -37,9 +37,9 @@ function listMovedGuests(state: RunState): readonly MovedGuest[] {
     change.kind === 'guest-moved' ? { vmid: change.vmid, title: change.title, to: change.to } : [],
   );
   // The HA manager brings most of its guests back by itself, so the run records no temporary change for them.
-  const movedByHa = (state.plan?.tracks ?? [])
+  const movedByHa = (state.plan?.nodePlans ?? [])
     .flatMap(({ guests }) => guests)
-    .filter(({ vmid, way }) => way === 'ha-manager' && !migrated.some((guest) => guest.vmid === vmid))
+    .filter(({ vmid, method }) => method === 'ha-manager' && !migrated.some((guest) => guest.vmid === vmid))
     .map(({ vmid, title }) => ({ vmid, title, ...omitUndefined({ to: findLastHaLocation(vmid, state) }) }));
   return [...migrated, ...movedByHa].sort((a, b) => a.vmid - b.vmid);
 }

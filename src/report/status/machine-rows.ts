@@ -42,7 +42,7 @@ export interface MachineStatusRow {
 
 /** Returns the nodes and then the other machines in plan order. Until there is a plan, they are ordered by their first step. */
 export function buildMachineStatusRows(state: RunState): readonly MachineStatusRow[] {
-  const planned = [...(state.plan?.tracks ?? []), ...(state.plan?.machines ?? [])].map((nodePlan) => nodePlan.node);
+  const planned = [...(state.plan?.nodePlans ?? []), ...(state.plan?.machines ?? [])].map((nodePlan) => nodePlan.node);
   const others = [...state.steps.values()].map(({ step }) => step).filter((step) => state.plan === undefined || isTurnStep(state, step));
   return [...new Set([...planned, ...others.map((step) => step.node)])].map((node) => buildRow(state, node));
 }
@@ -140,7 +140,7 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
   if (waves.some(({ wave }) => wave === `after:${node}`))
     return scheduled.filter((step, index) => !scheduled.slice(index + 1).some(({ id }) => id === step.id));
   const ids = new Set(scheduled.map((step) => step.id));
-  const planned = (state.plan?.tracks.find((nodePlan) => nodePlan.node === node) ?? findMachinePlan(state, node))?.steps ?? [];
+  const planned = (state.plan?.nodePlans.find((nodePlan) => nodePlan.node === node) ?? findMachinePlan(state, node))?.steps ?? [];
   // Once the steps up to the upgrade are scheduled, they replace that part of the plan.
   const remaining = waves.length === 0 ? planned : planned.slice(planned.findIndex((step) => step.kind === 'upgrade') + 1);
   return [...scheduled, ...remaining.filter((step) => !ids.has(step.id))];
@@ -156,7 +156,7 @@ function listCephRestartSteps({ plan, steps, nodesDone }: RunState, node: string
   const done = nodesDone.find((turn) => turn.node === node);
   const isUndecided = done === undefined || (done.hasOutdatedCeph === true && done.restartedCephDaemons === undefined);
   return scheduled.length === 0 && isUndecided
-    ? (plan?.tracks.flatMap((nodePlan) => nodePlan.steps.filter(isOwnRestart)) ?? [])
+    ? (plan?.nodePlans.flatMap((nodePlan) => nodePlan.steps.filter(isOwnRestart)) ?? [])
     : scheduled;
 }
 
@@ -175,9 +175,9 @@ function isTurnStep(state: RunState, step: Step): boolean {
  * the node, and migrations back to it, are not counted.
  */
 function countEvacuatedGuests(state: RunState, node: string): { readonly guests: number; readonly guestsMoved: number } {
-  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
   const planned =
-    nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).filter(({ way }) => evacuationNeedsTargetNode(way)).length;
+    nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).filter(({ method }) => evacuationNeedsTargetNode(method)).length;
   const moves = listEvacuationMoves(state, node).filter(({ how }) => how !== 'shutdown' && how !== 'start');
   const away = new Set(moves.filter((move) => move.end === 'arrived').map((move) => move.vmid));
   const all = Math.max(planned, new Set(moves.map((move) => move.vmid)).size);

@@ -73,7 +73,7 @@ export function computeRunProgress(
  * Returns how much guest memory has been moved off a node so far and the total to move, or `undefined` if any guest's memory is unknown.
  */
 function getEvacuationBytes(state: RunState, row: MachineStatusRow): { readonly gone: number; readonly all: number } | undefined {
-  const nodePlan = state.plan?.tracks.find((other) => other.node === row.node);
+  const nodePlan = state.plan?.nodePlans.find((other) => other.node === row.node);
   if (nodePlan === undefined || !nodePlan.drained) return { gone: 0, all: 0 };
   const all = getEvacuatedMemoryBytes(state, row.node);
   if (all === undefined) return undefined;

@@ -199,7 +199,7 @@ export async function admitChangedPackages(
   // A step keeps its original packages when the operator accepts further ones for its machine.
   if (!needsChecks && machine?.set !== undefined && isPackageSubset(now, machine.set)) return;
   // At this point only a node can pause the run. Any other machine fails, and the run continues without it.
-  if (!needsChecks && plan?.tracks.some((nodePlan) => nodePlan.node === node) === true)
+  if (!needsChecks && plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true)
     return admitRevisedPlan(
       reviseNodePlan(getAdmittedPlan(context), node, (nodePlan) => ({ ...nodePlan, set: { ...set, ...now } })),
       context,

@@ -24,15 +24,19 @@ export type PermissionScope =
 
 export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope {
   if (plan === undefined) return 'cluster';
-  const { tracks, machines = [] } = plan;
+  const { nodePlans, machines = [] } = plan;
   const patchedGuests = machines.flatMap((machine) => findGuestOfMachinePlan(machine) ?? []);
   // Backup servers, network devices and certificates have no ACL path in Proxmox VE, and the whole cluster may depend on them.
   if (patchedGuests.length < machines.length) return 'cluster';
   // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.
-  if (tracks.length === 0 && machines.length === 0) return 'cluster';
-  const moved = tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
-  const disrupted = [...tracks, ...machines].flatMap(listDisruptedGuests);
-  return { nodes: tracks.map(({ node }) => node), guests: [...new Set([...moved, ...disrupted].map(({ vmid }) => vmid))], patchedGuests };
+  if (nodePlans.length === 0 && machines.length === 0) return 'cluster';
+  const moved = nodePlans.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
+  const disrupted = [...nodePlans, ...machines].flatMap(listDisruptedGuests);
+  return {
+    nodes: nodePlans.map(({ node }) => node),
+    guests: [...new Set([...moved, ...disrupted].map(({ vmid }) => vmid))],
+    patchedGuests,
+  };
 }
 
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
@@ -43,7 +47,7 @@ export function getRunPermissionScope(
   // window.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
   // A plan saved by 0.4.0 or earlier does not say which guests on other nodes the run will shut down.
-  if (state.plan?.tracks.some(({ disrupts }) => disrupts === undefined) === true) return 'cluster';
+  if (state.plan?.nodePlans.some(({ disrupts }) => disrupts === undefined) === true) return 'cluster';
   const planned = getPlanPermissionScope(state.plan);
   if (planned === 'cluster') return planned;
   const touched = [...state.guests, ...state.temporaryChanges].flatMap((item) => ('vmid' in item ? item.vmid : []));

@@ -130,16 +130,16 @@ function renderList(title: string, lines: readonly Line[]): SafeHtml {
     <ol class="machines">${lines.map(({ name, text, status = '' }) => markup`<li class="${status}"><b>${name}</b> ${text}</li>`)}</ol>`;
 }
 
-function renderPlanMachines({ tracks, machines = [], manualNode }: Plan, permissions: AccountPermissions): SafeHtml {
-  const nodes = tracks
+function renderPlanMachines({ nodePlans, machines = [], manualNode }: Plan, permissions: AccountPermissions): SafeHtml {
+  const nodes = nodePlans
     .filter(({ node }) => mayAuditNode(permissions, node))
     .map(({ node, set, rebootReasons }) => ({
       name: node,
       text: node === manualNode ? 'manual maintenance' : `${countPackages(set)}${rebootReasons.length > 0 ? ', reboot' : ''}`,
     }));
-  const moved = tracks
+  const moved = nodePlans
     .flatMap(({ guests, out = [] }) => [
-      ...guests.map(({ vmid, title, way }) => ({ vmid, name: title, text: describeEvacuation(way) })),
+      ...guests.map(({ vmid, title, method }) => ({ vmid, name: title, text: describeEvacuation(method) })),
       ...out
         .filter(({ vmid }) => !guests.some((guest) => guest.vmid === vmid))
         .map(({ vmid, title }) => ({ vmid, name: title, text: 'is migrated to free capacity' })),
@@ -150,7 +150,7 @@ function renderPlanMachines({ tracks, machines = [], manualNode }: Plan, permiss
     if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
     return { name: machine.node, text: machine.set === undefined ? 'is updated' : countPackages(machine.set) };
   });
-  const additional = tracks.flatMap((nodePlan) =>
+  const additional = nodePlans.flatMap((nodePlan) =>
     listAdditionalDisruptedGuests(nodePlan)
       .filter(({ vmid }) => mayAuditGuest(permissions, vmid))
       .map(({ title, effect }) => ({ name: title, text: `is ${effect === 'stop' ? 'shut down' : 'restarted'} while a node is patched` })),
@@ -171,10 +171,10 @@ function countPackages(set: PackageSet): string {
   return `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : ` (${security} security)`}`;
 }
 
-function describeEvacuation(way: EvacuationMethod): string {
-  if (way === 'block') return 'prevents the reboot of its node';
-  if (way === 'restart-migration' || way === 'restart-elsewhere') return 'is restarted on another node';
-  return evacuationNeedsTargetNode(way) ? 'is migrated' : 'is down while its node reboots';
+function describeEvacuation(method: EvacuationMethod): string {
+  if (method === 'block') return 'prevents the reboot of its node';
+  if (method === 'restart-migration' || method === 'restart-elsewhere') return 'is restarted on another node';
+  return evacuationNeedsTargetNode(method) ? 'is migrated' : 'is down while its node reboots';
 }
 
 function renderRunMachines(state: RunState, permissions: AccountPermissions): SafeHtml {
@@ -184,7 +184,7 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
     text: describeRow(row, state),
     status: isPausedForMaintenance(state) ? 'working' : row.status,
   });
-  const plannedNodes = new Set(state.plan?.tracks.map(({ node }) => node));
+  const plannedNodes = new Set(state.plan?.nodePlans.map(({ node }) => node));
   // Only rows that are known to be nodes are kept. Before the run has a plan, a row may also be a guest or an external machine, and must
   // not be mistaken for a node that was removed from the cluster.
   const nodes = rows.filter(({ node }) => (plannedNodes.has(node) || permissions.nodes.has(node)) && mayAuditNode(permissions, node));

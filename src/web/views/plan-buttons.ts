@@ -56,8 +56,8 @@ export function createStartButton(planned: DisplayedPlan, data: WebUiViewData): 
   };
 }
 
-function describeReboots({ tracks, machines = [] }: Plan): readonly string[] {
-  const nodes = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).map(({ node }) => node);
+function describeReboots({ nodePlans, machines = [] }: Plan): readonly string[] {
+  const nodes = nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0).map(({ node }) => node);
   const others = machines
     .filter(({ steps }) =>
       steps.some(({ kind, guest, device }) => device !== undefined || (guest === undefined && kind.endsWith(':restart'))),

@@ -97,10 +97,10 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
 }
 
 function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
-  const { tracks, machines = [] } = plan;
+  const { nodePlans, machines = [] } = plan;
   const skippedMachines = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
-  return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
+  return markup`${renderTurnList('Nodes, one at a time', nodePlans.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}
     ${renderTurnList(
       'Hooks',
@@ -145,8 +145,8 @@ function renderDifferences(baseline: Plan, plan: Plan, isApproved: boolean): Saf
 }
 
 /** Renders the form that simulates a run in which a node does not come back from its reboot. */
-function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { tracks }: Plan, viewer: WebUiUser): SafeHtml {
-  const nodes = tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : [node]));
+function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { nodePlans }: Plan, viewer: WebUiUser): SafeHtml {
+  const nodes = nodePlans.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : [node]));
   if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return emptyHtml;
   const options = nodes.map((node) => markup`<option${node === last?.node ? markup` selected` : emptyHtml}>${node}</option>`);
   return markup`<h2>What if a node does not come back?</h2>

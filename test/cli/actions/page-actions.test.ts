@@ -267,7 +267,7 @@ test('refreshes the inventory and the plan, and keeps that plan after a trial wi
   assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The check for updates is complete' });
   assert.equal((await readInventory(store)).known, true);
   const shown = await readNewestFullPlan(store);
-  assert.equal(shown?.plan.tracks.length, 3);
+  assert.equal(shown?.plan.nodePlans.length, 3);
   await service.calls(['plan', '-c', '/root/trial.yaml']);
   assert.deepEqual(await readNewestFullPlan(store), shown);
 });

@@ -148,7 +148,7 @@ test('a run started with --yes plans again, and journals the guest that it now s
   assert.equal(program.events.at(-1)?.type, 'run.finished');
   const revision = program.events.find((event) => event.type === 'plan.revised');
   assert.deepEqual(revision?.added, ['pve2: shuts down vm 102 (db)']);
-  assert.deepEqual(revision.plan.tracks.find(({ node }) => node === 'pve2')?.disrupts, [
+  assert.deepEqual(revision.plan.nodePlans.find(({ node }) => node === 'pve2')?.disrupts, [
     { vmid: 102, title: 'vm 102 (db)', effect: 'stop' },
   ]);
 });

@@ -29,10 +29,10 @@ function container(vmid: number, updates: readonly string[], words = restarting,
 }
 
 function schedule(machines: readonly PlannedMachine[], method: EvacuationMethod = 'shutdown'): readonly MachinePlan[] {
-  const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, way: method }));
+  const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, method }));
   const set = { changes: [], removals: [], keptBack: [] };
-  const track: NodePlan = { node: 'pve1', steps: [], set, rebootReasons: [], drained: true, guests };
-  return markGuestsToPatchBeforeNodes(machines, { tracks: [track] });
+  const nodePlan: NodePlan = { node: 'pve1', steps: [], set, rebootReasons: [], drained: true, guests };
+  return markGuestsToPatchBeforeNodes(machines, { nodePlans: [nodePlan] });
 }
 
 const [first, second] = [container(120, ['libc6=2']), container(121, ['libc6=2'])];
@@ -73,9 +73,9 @@ test('never splits a turn that an earlier release planned', () => {
 });
 
 test('puts HA containers after the guests that can verify their update', () => {
-  const tracks = schedule([container(120, ['libc6=2'], underHa), second, container(130, ['libc6=2'])]);
+  const nodePlans = schedule([container(120, ['libc6=2'], underHa), second, container(130, ['libc6=2'])]);
   assert.deepEqual(
-    selectGuestsPatchedBeforeNodes(tracks).map(({ node }) => node),
+    selectGuestsPatchedBeforeNodes(nodePlans).map(({ node }) => node),
     ['ct 121', 'ct 120'],
   );
 });
@@ -118,7 +118,7 @@ test('splits the turn of a guest whose snapshot is only kept', () => {
 });
 
 test('leaves the plan digest as it is, whichever guests restart twice', () => {
-  const digestOf = (machines: readonly MachinePlan[]) => computePlanDigest({ takenAtMs: 0, tracks: [], machines, left: [] });
+  const digestOf = (machines: readonly MachinePlan[]) => computePlanDigest({ takenAtMs: 0, nodePlans: [], machines, left: [] });
   const machines = [first, second, container(122, [], withSnapshot, { mayRollBack: true })];
   assert.equal(digestOf(schedule(machines)), digestOf(machines));
 });

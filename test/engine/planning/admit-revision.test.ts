@@ -18,7 +18,7 @@ const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: ''
 const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
 const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
 const shutDownDb = { guests: { by_vmid: { 102: 'shutdown' } } };
-const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ tracks: [buildTestNodePlan(changes)] });
+const node = (changes: Partial<NodePlan> = {}): Plan => buildTestPlan({ nodePlans: [buildTestNodePlan(changes)] });
 const withRemoval = { set: buildPackageSet({ removals: ['libold1'] }) };
 
 async function createRun(plan: Plan, began: object = {}, config: object = {}): Promise<EngineHarness> {
@@ -77,7 +77,7 @@ test('a pause for a withdrawn update also names moved_packages', async () => {
 });
 
 test('journals that a guest which was to migrate live is now shut down, and the hook that this runs', async () => {
-  const plan = node({ guests: [{ vmid: 102, title: 'vm 102 (db)', way: 'live-migration' }], disrupts: [ca, dns] });
+  const plan = node({ guests: [{ vmid: 102, title: 'vm 102 (db)', method: 'live-migration' }], disrupts: [ca, dns] });
   const plain = await createRun(plan, {}, shutDownDb);
   await plain.drive(admitNodeSteps('pve2', [drain], plain.context.getClusterState(), plain.context));
   assert.deepEqual(plain.listEvents('plan.revised')[0]?.added, ['pve2: shuts down vm 102 (db)']);
@@ -90,7 +90,7 @@ test('admits the configured hooks for the run and for the unfinished machines th
   const hooks = Object.fromEntries(['run', 'nodes', 'guests', 'machines'].map((name) => [name, { for: name, before: '/bin/note' }]));
   const upgrade: MachineStep = { id: 'machines/nas/upgrade', kind: 'machines:upgrade', node: 'nas', why: '', awaited: '' };
   const plan = buildTestPlan({
-    tracks: [
+    nodePlans: [
       buildTestNodePlan({ node: 'pve3', steps: [{ ...drain, node: 'pve3' }] }),
       buildTestNodePlan({ steps: [drain], disrupts: [dns] }),
     ],
@@ -124,7 +124,7 @@ test('a bound run restarts only the Ceph daemons that its plan or a planned rebo
   const rebooting = await createRun(node({ steps: [buildNodeStep('reboot')] }), bound);
   await rebooting.drive(admitCephRestarts([restart('2')], rebooting.context));
   assert.deepEqual(
-    rebooting.context.state().plan?.tracks[0]?.steps.map(({ kind }) => kind),
+    rebooting.context.state().plan?.nodePlans[0]?.steps.map(({ kind }) => kind),
     ['reboot', 'restart-ceph'],
   );
 });

@@ -16,9 +16,9 @@ const drain: Step = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: ''
 const ca = { vmid: 110, title: 'ct 110 (ca)', effect: 'restart' } as const;
 const dns = { vmid: 120, title: 'ct 120 (dns)', effect: 'restart' } as const;
 
-async function createBoundRun(...tracks: readonly Partial<NodePlan>[]): Promise<EngineHarness> {
+async function createBoundRun(...nodePlans: readonly Partial<NodePlan>[]): Promise<EngineHarness> {
   const harness = await EngineHarness.create({ world, began: { approved: 'e1ff2239af0f' } });
-  await harness.record({ type: 'plan.made', plan: buildTestPlan({ tracks: tracks.map((track) => buildTestNodePlan(track)) }) });
+  await harness.record({ type: 'plan.made', plan: buildTestPlan({ nodePlans: nodePlans.map((track) => buildTestNodePlan(track)) }) });
   harness.events.length = 0;
   return harness;
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { deleteApproval, readApproval, readApprovedPlan, saveApproval } from '../../../src/engine/planning/approval.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestPlan } from '../../plan-builders.ts';
 import { createTimerService } from '../../stored-approval.ts';
 import { EngineHarness } from '../harness.ts';
@@ -62,7 +63,7 @@ test('returns the approved plan, and shows its current digest even if it was sav
   harness.disk.files.set('approved.json', JSON.stringify(approval));
   assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab' });
   const plan = buildTestPlan();
-  harness.disk.files.set('plans/01-0123456789ab.json', JSON.stringify(plan));
+  harness.disk.files.set('plans/01-0123456789ab.json', JSON.stringify(toStored(plan, planLayout)));
   assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab', plan });
   assert.deepEqual(await readApproval(store), { ...approval, digest: computePlanDigest(plan) });
 });

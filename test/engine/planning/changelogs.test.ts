@@ -11,7 +11,7 @@ import { EngineHarness } from '../harness.ts';
 
 const track = (node: string, ...names: readonly string[]) =>
   ({ node, steps: [], set: packageSet(...names), rebootReasons: [], drained: false, guests: [] }) as const;
-const plan = (...tracks: Plan['tracks']): Plan => ({ takenAtMs: 0, tracks, left: [] });
+const plan = (...nodePlans: Plan['nodePlans']): Plan => ({ takenAtMs: 0, nodePlans, left: [] });
 const clock = (stepMs: number) => {
   let now = 0;
   return { now: () => now, elapsed: () => (now += stepMs), sleep: () => Promise.resolve() };

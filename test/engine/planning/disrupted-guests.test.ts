@@ -19,8 +19,8 @@ const [caGuest, dnsGuest] = [ca, dns].map((found) => ({ ...found, kind: 'lxc' as
 
 test('the plan of a node lists the guests that it restarts or stops, by VMID', async () => {
   const harness = await EngineHarness.create({ world, config: { guests: { by_vmid: { 102: 'shutdown' } } } });
-  const { tracks } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), ['pve2']));
-  assert.deepEqual(tracks[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
+  const { nodePlans } = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), ['pve2']));
+  assert.deepEqual(nodePlans[0]?.disrupts, [{ vmid: 102, title: 'vm 102 (db)', effect: 'stop' }, ca, dns]);
 });
 
 for (const [title, machine] of [

@@ -7,6 +7,7 @@ import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/planning
 import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
 import type { RunTrigger } from '../../../src/gates/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
+import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../plan-builders.ts';
 import { EngineHarness, type HarnessOptions } from '../harness.ts';
 
@@ -50,7 +51,7 @@ test('checks and plans the selected nodes, and stores the plan with the state th
   });
   await harness.drive(admit(harness, operator));
   const [made] = harness.listEvents('plan.made');
-  assert.deepEqual([made?.plan.tracks.map(({ node }) => node), made?.findings], [['pve2'], [finding]]);
+  assert.deepEqual([made?.plan.nodePlans.map(({ node }) => node), made?.findings], [['pve2'], [finding]]);
   assert.deepEqual(scopes, [{ run: '20260301-0400-0a84', only: ['pve2'], refreshed: true, accepted: ['pve2/clock'] }]);
   assert.match(harness.disk.files.get('runs/20260301-0400-0a84/plan.json') ?? '', /"tracks"/);
   assert.match(harness.disk.files.get('runs/20260301-0400-0a84/snapshot.json') ?? '', /"ownNode"/);
@@ -80,7 +81,7 @@ test('refuses the timer a plan that is not approved, and saves it for review', a
   const verdict = await getRefusal(harness);
   assert.equal(verdict.kind, 'blocked');
   const [, digest = ''] = /proxroll approve (\w+)$/.exec(verdict.findings[0]?.next ?? '') ?? [];
-  assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.tracks.length, 3);
+  assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.nodePlans.length, 3);
 });
 
 const uses: readonly [run: string, options: HarnessOptions, trigger: RunTrigger, isKept: boolean][] = [
@@ -100,7 +101,7 @@ for (const [run, options, trigger, isKept] of uses)
 test('runs a requested plan that was saved under an older digest, and uses the approval up', async () => {
   const harness = await createRun({ began: { approved: otherDigest } });
   const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
-  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(plan));
+  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
   await approveCurrentPlan(harness);
   await harness.drive(admit(harness, operator));
   assert.deepEqual([harness.listEvents('plan.made').length, await isApproved(harness)], [1, false]);

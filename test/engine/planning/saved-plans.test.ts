@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
+import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import {
   describeChangesSinceApproval,
   formatProxrollCommand,
@@ -166,7 +167,8 @@ test('formats the command that repeats a request', () =>
 test('shrinks a folder with too many plans to fifty when its oldest plan is saved again', async () => {
   const store = folder();
   await savePlanByDigest(store, planAt(1));
-  for (let index = 10; index < 60; index++) await store.write(`plans/000000000000${index}-aaaaaaaaaaaa.json`, JSON.stringify(plan));
+  for (let index = 10; index < 60; index++)
+    await store.write(`plans/000000000000${index}-aaaaaaaaaaaa.json`, JSON.stringify(toStored(plan, planLayout)));
   await savePlanByDigest(store, planAt(60));
   const times = await listSavedTimes(store);
   assert.deepEqual([times.length, times[0]], [50, 11]);

@@ -107,7 +107,7 @@ test('refuses the timer a plan until it is approved, and then binds the run to i
   const { harness, store, start } = await createStart(approvedPlans);
   const refusal = await start(timer);
   assert.deepEqual(summarize(refusal), ['blocked', 'no plan is approved for the timer']);
-  assert.equal((await readNewestFullPlan(store))?.plan.tracks.length, 3);
+  assert.equal((await readNewestFullPlan(store))?.plan.nodePlans.length, 3);
   const digest = getDigestToApprove(refusal);
   await harness.drive(saveApproval(store, { digest, atMs: 0 }));
   assert.deepEqual(summarize(await start(timer)), ['begin', digest]);

@@ -139,7 +139,7 @@ test('does not stop a guest that the approved plan does not name, but follows a 
   const script = { began: { approved: 'e1ff2239af0f' }, config: { guests: { by_vmid: { 102: 'shutdown' } } } };
   const [waiting, started] = [await planReboot(script), await planReboot({ ...script, probe: ({ runs }) => (runs === 0 ? notYet : done) })];
   for (const { harness } of [waiting, started])
-    await harness.record({ type: 'plan.made', plan: buildTestPlan({ tracks: [buildTestNodePlan()] }) });
+    await harness.record({ type: 'plan.made', plan: buildTestPlan({ nodePlans: [buildTestNodePlan()] }) });
   await assertNeverActs(waiting, 'plan.moved', 1);
   await started.markStarted();
   assert.deepEqual(await started.execute(), ['done', 0]);

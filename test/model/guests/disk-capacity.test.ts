@@ -6,7 +6,7 @@ import { knownValue } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { guest, node, clusterState, storage, volume } from '../../builders.ts';
 
-const copied = { way: 'disk-migration' } as const;
+const copied = { method: 'disk-migration' } as const;
 const free = (amount: number): Partial<StorageFacts> => ({ room: { totalBytes: 400 * gib, freeBytes: amount * gib } });
 
 const cases: readonly [obligation: string, there: StorageFacts, options: DiskCapacityOptions, against: readonly string[]][] = [
@@ -33,10 +33,10 @@ const cases: readonly [obligation: string, there: StorageFacts, options: DiskCap
   [
     'the HA manager copies disks too',
     storage('pve2', 'thin', free(0)),
-    { way: 'ha-manager' },
+    { method: 'ha-manager' },
     ['its disks need 90 GiB on storage thin, and 0 B are free there (40 GiB are kept free)'],
   ],
-  ['where nothing is copied no room is asked for', storage('pve2', 'thin', free(0)), { way: 'live-migration' }, []],
+  ['where nothing is copied no room is asked for', storage('pve2', 'thin', free(0)), { method: 'live-migration' }, []],
 ];
 
 const configFacts = { volumes: [volume('scsi0', 'thin', { bytes: 90 * gib })] };
@@ -52,5 +52,5 @@ test('needs no extra space for an existing replica', () => {
     storages: knownValue([storage('pve1', 'thin'), storage('pve2', 'thin', free(0))]),
   });
   const replicas = knownValue([{ target: 'pve2', lastSyncS: knownValue(1) }]);
-  assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts, replicas }), 'pve2', seen, { way: 'ha-manager' }), []);
+  assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts, replicas }), 'pve2', seen, { method: 'ha-manager' }), []);
 });

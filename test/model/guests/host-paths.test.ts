@@ -108,14 +108,14 @@ const rows: readonly (readonly [
     vm({ needs: [{ key: 'cicustom', path: 'local:snippets/u.yml', kind: 'file', atStart: true }] }),
     on({ 'local:snippets/u.yml': 'missing' }),
     undefined,
-    { way: 'live-migration' },
+    { method: 'live-migration' },
   ],
   [
     'and are looked for when it starts anew',
     vm({ needs: [{ key: 'cicustom', path: 'local:snippets/u.yml', kind: 'file', atStart: true }] }),
     on({ 'local:snippets/u.yml': 'missing' }),
     /u.yml \(cicustom\) is not there/,
-    { way: 'restart-elsewhere' },
+    { method: 'restart-elsewhere' },
   ],
   [
     'a VM with as many processors as the target may go',
@@ -139,7 +139,7 @@ const rows: readonly (readonly [
     vm({ volumes: [volume('scsi0', 'local', { cloneOf: 'base-100-disk-0' })] }),
     clusterState(),
     /^scsi0 is a linked clone of base-100-disk-0 on local storage \(local\)$/,
-    { way: 'live-migration' },
+    { method: 'live-migration' },
   ],
   [
     'a linked clone on shared storage moves like any other',

@@ -19,7 +19,7 @@ import {
 } from '../../plan-builders.ts';
 
 const GiB = 1024 ** 3;
-const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 8 * GiB } as const;
+const db = { vmid: 102, title: 'vm 102 (db)', method: 'live-migration', memoryBytes: 8 * GiB } as const;
 const kernel = { name: 'proxmox-kernel-6.17', to: '6.17.4-2', origin: 'Proxmox' };
 
 const devicePlan = (device: Partial<NetworkDeviceRef>, more: Partial<MachinePlan> = {}): MachinePlan => {
@@ -35,13 +35,13 @@ const exporterPlan = (flags: ExporterRef['flags']): MachinePlan => {
 };
 
 const fullPlan = buildTestPlan({
-  tracks: [
+  nodePlans: [
     buildTestNodePlan({
       steps: [buildNodeStep('drain'), buildNodeStep('upgrade'), buildNodeStep('reboot', { by: 'quick', expectedKernel: '6.17.2-1-pve' })],
       set: buildPackageSet({ changes: [...buildPackageSet().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
       rebootReasons: ['a new kernel', 'libc6'],
       drained: true,
-      guests: [db, { vmid: 103, title: 'ct 103 (ca)', way: 'shutdown' }],
+      guests: [db, { vmid: 103, title: 'ct 103 (ca)', method: 'shutdown' }],
     }),
     buildTestNodePlan({ node: 'pve1', steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }),
   ],
@@ -59,7 +59,7 @@ const fullPlan = buildTestPlan({
   ],
   left: [{ subject: 'pve3', why: 'it does not answer' }],
 });
-const emptyPlan = buildTestPlan({ tracks: [] });
+const emptyPlan = buildTestPlan({ nodePlans: [] });
 const describe = (before: Plan, after: Plan) => diffPlans(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
 
 test('computes stable digests, so that a digest from a script or a notification stays valid', () => {
@@ -103,9 +103,9 @@ test('lists every fact of a plan, machine by machine', () => {
 });
 
 test('lists what is gone before what is new, for each machine, and nothing that both plans have', () => {
-  const before = buildTestPlan({ tracks: [buildTestNodePlan(), buildTestNodePlan({ node: 'pve1' })] });
+  const before = buildTestPlan({ nodePlans: [buildTestNodePlan(), buildTestNodePlan({ node: 'pve1' })] });
   const set = buildPackageSet({ changes: [kernel] });
-  assert.deepEqual(describe(before, buildTestPlan({ tracks: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve1', set })] })), [
+  assert.deepEqual(describe(before, buildTestPlan({ nodePlans: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve1', set })] })), [
     'gone: pve2: nano from 8.4-1 to 8.4-2',
     'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
     'gone: pve1: nano from 8.4-1 to 8.4-2',
@@ -115,7 +115,7 @@ test('lists what is gone before what is new, for each machine, and nothing that 
 
 const variant = (node: Partial<NodePlan> = {}, machine: Partial<MachinePlan> = {}, more: Partial<Plan> = {}): Plan =>
   buildTestPlan({
-    tracks: [buildTestNodePlan({ guests: [db], ...node })],
+    nodePlans: [buildTestNodePlan({ guests: [db], ...node })],
     machines: [buildTestMachinePlan({ set: buildPackageSet(), ...machine })],
     left: [{ subject: 'pve3', why: 'it does not answer' }],
     ...more,
@@ -139,7 +139,7 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packa
     'more than packages',
   ],
   ['a drain', variant({ drained: true }), 'more than packages'],
-  ['a shutdown instead of a migration', variant({ guests: [{ ...db, way: 'shutdown' }] }), 'more than packages'],
+  ['a shutdown instead of a migration', variant({ guests: [{ ...db, method: 'shutdown' }] }), 'more than packages'],
   ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
   ['another node', variant({ node: 'pve1' }), 'more than packages'],
   ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'more than packages'],
@@ -153,7 +153,7 @@ for (const [change, plan, result] of variants)
 
 const withMachine = (machine: MachinePlan) => buildTestPlan({ machines: [machine] });
 const withReboot = (step: { by?: 'soft' | 'quick'; expectedKernel?: string }, reason = 'libc6') =>
-  buildTestPlan({ tracks: [buildTestNodePlan({ steps: [buildNodeStep('reboot', step)], rebootReasons: [reason] })] });
+  buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('reboot', step)], rebootReasons: [reason] })] });
 const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1' }));
 const certificate = (kind: 'issue' | 'prove', gets: string) =>
   withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], gets: [gets] }));
@@ -191,7 +191,7 @@ test('matches a plan by its digest, or by the plan that an earlier release saved
 
 test('gives the unrounded form of a difference for the JSON output', () => {
   const bare = variant({ guests: [] }, {}, { left: [] });
-  assert.deepEqual(diffPlans(bare, variant({ guests: [db, { vmid: 103, title: 'ct 103', way: 'shutdown' }] })), [
+  assert.deepEqual(diffPlans(bare, variant({ guests: [db, { vmid: 103, title: 'ct 103', method: 'shutdown' }] })), [
     { about: 'pve2', what: 'vm 102 (db): live-migration, 8 GiB', exactly: 'vm 102 (db): live-migration, 8589934592 bytes', change: 'new' },
     { about: 'pve2', what: 'ct 103: shutdown', exactly: 'ct 103: shutdown', change: 'new' },
     { about: 'pve3', what: 'not planned: it does not answer', exactly: 'not planned', change: 'new' },
@@ -199,7 +199,7 @@ test('gives the unrounded form of a difference for the JSON output', () => {
 });
 
 const withNasStep = (step: MachineStep) =>
-  buildTestPlan({ tracks: [], machines: [{ stage: 'machines', node: 'nas', gets: [], steps: [step] }] });
+  buildTestPlan({ nodePlans: [], machines: [{ stage: 'machines', node: 'nas', gets: [], steps: [step] }] });
 const withDependants = (vmids: readonly number[], kind = 'machines:shut-guests') => {
   const dependants = vmids.map((vmid) => ({ kind: 'qemu', vmid, title: `vm ${vmid} (db)` }) as const);
   return withNasStep({ ...buildMachineStep(kind), dependants });
@@ -236,7 +236,7 @@ test('treats a plan without machines like one with an empty list of them', () =>
 
 test('describes up to five differences and counts the rest', () => {
   const removing = (names: string) =>
-    buildTestPlan({ tracks: [buildTestNodePlan({ set: buildPackageSet({ removals: names.split(' ') }) })] });
+    buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ removals: names.split(' ') }) })] });
   const five = 'new: pve2: removes a; new: pve2: removes b; new: pve2: removes c; new: pve2: removes d; new: pve2: removes e';
   assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a')), 'new: pve2: removes a');
   assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), removing('a b c d e')), five);
@@ -253,7 +253,7 @@ test('reports that the earlier plan is no longer stored', () => {
 test('summarizes many differences by machine and package', () => {
   const changes = ['a', 'b', 'c'].map((name) => ({ name, from: '1', to: '2', origin: 'Debian' }));
   const set = buildPackageSet({ changes, removals: ['old'] });
-  const after = buildTestPlan({ tracks: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve3', set })] });
+  const after = buildTestPlan({ nodePlans: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve3', set })] });
   assert.equal(
     describePlanDifferences('6997dc66aed2', buildTestPlan(), after),
     'now also patches pve3; different updates for 4 packages: nano, a, b, c; new: pve2: removes old',
@@ -263,7 +263,7 @@ test('summarizes many differences by machine and package', () => {
 test('names a dropped machine, and a changed order only if the machines are the same', () => {
   const changes = ['a', 'b', 'c'].map((name) => ({ name, from: '1', to: '2', origin: 'Debian' }));
   const withNodes = (names: string, set = buildPackageSet()) =>
-    buildTestPlan({ tracks: names.split(' ').map((node) => buildTestNodePlan({ node, set })) });
+    buildTestPlan({ nodePlans: names.split(' ').map((node) => buildTestNodePlan({ node, set })) });
   const summarize = (before: Plan, after: Plan) => describePlanDifferences('6997dc66aed2', before, after);
   assert.equal(summarize(withNodes('pve1 pve2'), withNodes('pve1 pve3')), 'now also patches pve3; no longer patches pve2');
   assert.equal(
@@ -286,7 +286,7 @@ const withHook = (program: string, subject = 'pve2') =>
   buildTestPlan({ hooks: [{ name: 'pool', before: [program], subjects: [subject] }] });
 const withCephRestart = (id: string) =>
   buildTestPlan({
-    tracks: [buildTestNodePlan({ steps: [buildNodeStep('restart-ceph', { daemons: [{ type: 'osd', id, host: 'pve2' }] })] })],
+    nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('restart-ceph', { daemons: [{ type: 'osd', id, host: 'pve2' }] })] })],
   });
 const withUpdateCommand = (sha256: string, summary: string) =>
   withNasStep({ ...buildMachineStep('machines:update'), updateCommand: { sha256, summary } });

@@ -6,9 +6,9 @@ import type { DisruptedGuest, GuestEvacuation, NodePlan } from '../../../src/mod
 import { addDisruptedGuests, addHooks, replaceMachinePlans, replaceNodePlan } from '../../../src/model/plan/revise-plan.ts';
 import { buildMachineStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../plan-builders.ts';
 
-const evacuated = (vmid: number, way: GuestEvacuation['way']): GuestEvacuation => ({ vmid, title: `ct ${vmid}`, way });
+const evacuated = (vmid: number, method: GuestEvacuation['method']): GuestEvacuation => ({ vmid, title: `ct ${vmid}`, method });
 const disrupted = (vmid: number, effect: DisruptedGuest['effect']): DisruptedGuest => ({ vmid, title: `ct ${vmid}`, effect });
-const node = (changes: Partial<NodePlan>) => buildTestPlan({ tracks: [buildTestNodePlan(changes)] });
+const node = (changes: Partial<NodePlan>) => buildTestPlan({ nodePlans: [buildTestNodePlan(changes)] });
 
 test('a plan of an earlier release covers only the guests that it names as interrupted', () => {
   const guests = [
@@ -52,7 +52,7 @@ test("a node's new plan keeps its migrations and every guest that was named befo
     set,
     guests: [evacuated(102, 'shutdown'), evacuated(103, 'live-migration'), evacuated(130, 'live-migration')],
   });
-  assert.deepEqual(replaceNodePlan(buildTestPlan({ tracks: [pve3, pve2] }), fresh).tracks, [
+  assert.deepEqual(replaceNodePlan(buildTestPlan({ nodePlans: [pve3, pve2] }), fresh).nodePlans, [
     pve3,
     {
       ...fresh,
@@ -66,7 +66,7 @@ test("a node's new plan keeps its migrations and every guest that was named befo
 test('adding disrupted guests keeps the harsher effect of each', () => {
   const plan = node({ disrupts: [disrupted(102, 'stop'), disrupted(103, 'restart'), disrupted(104, 'restart')] });
   const added = [disrupted(101, 'restart'), disrupted(102, 'restart'), disrupted(103, 'stop')];
-  assert.deepEqual(addDisruptedGuests(plan, 'pve2', added).tracks[0]?.disrupts, [
+  assert.deepEqual(addDisruptedGuests(plan, 'pve2', added).nodePlans[0]?.disrupts, [
     disrupted(101, 'restart'),
     disrupted(102, 'stop'),
     disrupted(103, 'stop'),

@@ -115,7 +115,7 @@ test('does not count a skipped node as done, and gives the reason once', () => {
 
 const nothingPlanned = (why: string): readonly TimedEvent[] => [
   began,
-  [1, { type: 'plan.made', plan: { takenAtMs: at(1), tracks: [], left: [{ subject: 'pve2', why }] } }],
+  [1, { type: 'plan.made', plan: { takenAtMs: at(1), nodePlans: [], left: [{ subject: 'pve2', why }] } }],
   [2, { type: 'run.finished', patched: [], left: why === nodeUpToDateReason ? [] : [`pve2: ${why}`] }],
 ];
 

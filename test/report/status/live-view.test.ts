@@ -146,8 +146,8 @@ test('draws the frame before there is a plan', () => {
 });
 
 test('never draws a frame wider or taller than the screen', () => {
-  const tracks = Array.from({ length: 64 }, (_, index) => track(`node-with-a-long-name-${index}`));
-  const many: readonly TimedEvent[] = [began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]];
+  const nodePlans = Array.from({ length: 64 }, (_, index) => track(`node-with-a-long-name-${index}`));
+  const many: readonly TimedEvent[] = [began, [1, { type: 'plan.made', plan: { ...plan, nodePlans } }]];
   for (const reported of [[began], untilReboot, untilPaused, untilFinished, many])
     for (const columns of [20, 40, 41, 59, 60, 61, 80, 132])
       for (const rows of [5, 10, 13, 24, 50]) {
@@ -165,8 +165,8 @@ test('never draws a frame wider or taller than the screen', () => {
 });
 
 test('shows the number of hidden nodes when the cluster does not fit on the screen', () => {
-  const tracks = Array.from({ length: 64 }, (_, index) => track(`pve${index}`));
-  const frame = renderLiveViewFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]]), [], at(300), {
+  const nodePlans = Array.from({ length: 64 }, (_, index) => track(`pve${index}`));
+  const frame = renderLiveViewFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, nodePlans } }]]), [], at(300), {
     columns: 80,
     rows: 24,
     colour: false,

@@ -18,7 +18,7 @@ test('estimates the end although a long step of a guest has never been measured'
   const node = 'ct 200 (web)';
   const upgrade = { id: `guests/${node}/upgrade`, kind: 'guests:upgrade', node, why: '', awaited: 'apt', usuallyS: 120 } as const;
   const guest: MachinePlan = { stage: 'guests', node, steps: [upgrade], gets: ['1 package'] };
-  const state = toRunState(planned({ tracks: [], machines: [guest] }));
+  const state = toRunState(planned({ nodePlans: [], machines: [guest] }));
   assert.equal(estimateMachineEndTimes(state, buildMachineStatusRows(state), at(10)).get(node)?.p50, at(130));
 });
 
@@ -29,13 +29,13 @@ test('names a node once while several of its steps are in progress', () => {
 });
 
 test('counts only the guests that go to another node as guests to move', () => {
-  const guests = (['live-migration', 'shutdown', 'leave'] as const).map((way, vmid) => ({
+  const guests = (['live-migration', 'shutdown', 'leave'] as const).map((method, vmid) => ({
     vmid,
     title: `vm ${vmid}`,
-    way,
+    method,
     memoryBytes: 1,
   }));
-  const [row] = buildMachineStatusRows(toRunState(planned({ tracks: [track('pve2', { guests })] })));
+  const [row] = buildMachineStatusRows(toRunState(planned({ nodePlans: [track('pve2', { guests })] })));
   assert.equal(row?.guests, 1);
 });
 

@@ -18,7 +18,7 @@ function planMachine(update: string, input: Partial<MachinePlanInput> = {}, name
 }
 
 const listSteps = (input: Partial<MachinePlanInput>) => planMachine('update', input).steps.map(({ kind }) => kind.replace('guests:', ''));
-const toPlan = (update: string) => ({ takenAtMs: 0, tracks: [], left: [], machines: [planMachine(update)] });
+const toPlan = (update: string) => ({ takenAtMs: 0, nodePlans: [], left: [], machines: [planMachine(update)] });
 
 test('plans the update command between the snapshot and the verification, also without pending packages', () => {
   assert.equal(listSteps({}).join(' '), 'look snapshot update-app prove drop-snapshot');

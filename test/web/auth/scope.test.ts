@@ -13,7 +13,7 @@ const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
   steps: steps.map((more) => ({ id: 'id', node: 'a machine', why: '', kind: 'guests:upgrade', awaited: '', ...more })),
 });
 const move = (vmid: number) => ({ vmid, title: '', from: 'pve3', to: 'pve1', bytes: 0 });
-const empty: Plan = { takenAtMs: 0, tracks: [], left: [] };
+const empty: Plan = { takenAtMs: 0, nodePlans: [], left: [] };
 const container = machine(
   {},
   { kind: 'machines:shut-guests', guest: { kind: 'lxc', vmid: 400 }, dependants: [{ kind: 'qemu', vmid: 401, title: '' }] },
@@ -25,12 +25,12 @@ for (const [title, given, expected] of [
   ['a plan of nodes', plan, { nodes: ['pve2', 'pve1'], guests: [101, 102, 200], patchedGuests: [] }],
   [
     'a plan that moves guests of other nodes',
-    { ...empty, tracks: [track('pve1', { out: [move(301)], back: [move(302)] })] },
+    { ...empty, nodePlans: [track('pve1', { out: [move(301)], back: [move(302)] })] },
     { nodes: ['pve1'], guests: [301, 302], patchedGuests: [] },
   ],
   [
     'a plan that shuts down a guest on another node',
-    { ...empty, tracks: [track('pve1', { disrupts: [{ vmid: 303, title: '', effect: 'stop' }] })] },
+    { ...empty, nodePlans: [track('pve1', { disrupts: [{ vmid: 303, title: '', effect: 'stop' }] })] },
     { nodes: ['pve1'], guests: [303], patchedGuests: [] },
   ],
   ['a plan of one guest', { ...empty, machines: [container] }, { nodes: [], guests: [401], patchedGuests: [{ kind: 'lxc', vmid: 400 }] }],
@@ -40,7 +40,7 @@ for (const [title, given, expected] of [
 
 const paused = toRunState(untilPaused);
 const pause = { atMs: 0, what: '', seen: '', next: '' };
-const onPve1 = { plan: { ...empty, tracks: [track('pve1')] }, temporaryChanges: [], guests: [] };
+const onPve1 = { plan: { ...empty, nodePlans: [track('pve1')] }, temporaryChanges: [], guests: [] };
 const withGuests = (...guests: readonly number[]) => ({ nodes: ['pve1'], guests, patchedGuests: [] });
 
 for (const [title, state, expected] of [

@@ -137,7 +137,7 @@ function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config,
   if (scope.when === 'before-node' && scope.reboots === true) return true;
   const planned = buildNodePlan(node.name, cluster, config);
   if (planned.kind === 'left') return scope.when === 'before-node';
-  return planned.track.drained || planned.track.rebootReasons.length > 0;
+  return planned.nodePlan.drained || planned.nodePlan.rebootReasons.length > 0;
 }
 
 function toReachableNode(node: NodeFacts): readonly ReachableNode[] {

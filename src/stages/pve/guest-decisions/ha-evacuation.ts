@@ -21,8 +21,8 @@ export function getHaServicesBeforeMaintenance(node: string, run: RunState): Rea
 export function buildStepResult(node: string, { run, observed }: Situation): Extract<StepProbeResult, { yes: true }> {
   const services = getHaServicesBeforeMaintenance(node, run);
   // A resumed run requests HA maintenance a second time. Guests that left during the first maintenance can then only be found in the plan.
-  const nodePlan = run.plan?.tracks.find((other) => other.node === node);
-  const planned = new Set(nodePlan?.guests.flatMap((guest) => (guest.way === 'ha-manager' ? [guest.vmid] : [])));
+  const nodePlan = run.plan?.nodePlans.find((other) => other.node === node);
+  const planned = new Set(nodePlan?.guests.flatMap((guest) => (guest.method === 'ha-manager' ? [guest.vmid] : [])));
   const managed = observed
     .cluster()
     .guests.filter((guest) => services.has(getHaServiceId(guest)) || (guest.ha !== undefined && planned.has(guest.vmid)))

@@ -94,7 +94,7 @@ export function listPendingMovesToFreeCapacity(
 }
 
 function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): readonly PlannedGuestMigration[] {
-  return plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out ?? [];
+  return plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.out ?? [];
 }
 
 /**
@@ -126,7 +126,7 @@ export function listCapacityObstaclesToGuestReturn(
  * that the run had temporarily moved there from another node are excluded.
  */
 function getResidentVmids(node: string, { plan, guests, temporaryChanges }: RunState): ReadonlySet<number> {
-  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
+  const planned = plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
   const isVisitor = (vmid: number): boolean =>
     temporaryChanges.some((change) => 'vmid' in change && change.vmid === vmid && change.home !== node);
   const sent = guests.filter(({ from, vmid }) => from === node && !isVisitor(vmid));

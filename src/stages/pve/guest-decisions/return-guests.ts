@@ -225,5 +225,5 @@ function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFr
 }
 
 export function findNextNode(step: MoveGuestsBackStep, { plan, nodesDone }: RunState): string | undefined {
-  return plan?.tracks.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
+  return plan?.nodePlans.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
 }

@@ -36,7 +36,7 @@ const pollIntervalMs = 15_000;
 export async function syncReplicasBeforeDrain(node: string, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   const cluster = context.getClusterState();
-  const nodePlan = context.state().plan?.tracks.find((track) => track.node === node);
+  const nodePlan = context.state().plan?.nodePlans.find((nodePlan) => nodePlan.node === node);
   // With `drain: when-rebooting`, a node that reboots is drained only after its upgrade.
   if (nodePlan === undefined || (!nodePlan.drained && nodePlan.rebootReasons.length === 0)) return;
   const leaving = valueOrDefault(cluster.guests, []).filter((guest) => {
@@ -66,7 +66,7 @@ export async function syncReplicasBeforeReturn(node: string, context: RunContext
   const { plan, temporaryChanges, guests: moves } = context.state();
   const { config } = context.runtime;
   // The plan lists no guests for a node that is drained only after its upgrade.
-  const planned = plan?.tracks.find((track) => track.node === node)?.guests ?? [];
+  const planned = plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
   const vmids = new Set([...planned, ...moves.filter(({ from }) => from === node)].map(({ vmid }) => vmid));
   const returning = valueOrDefault(context.getClusterState().guests, []).filter(
     (guest) => vmids.has(guest.vmid) && guest.node !== node && (config.return_guests || guest.ha !== undefined),

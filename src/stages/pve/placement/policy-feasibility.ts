@@ -37,8 +37,8 @@ export function canEvacuateWithPolicy(policy: GuestPolicy, guest: GuestFacts, cl
   }
 }
 
-function hasMigrationTarget(guest: GuestFacts, cluster: ClusterState, way: EvacuationMethod, config: FeasibilityConfig) {
-  const options = getMigrationOptions(guest, cluster, config, { way, olderTargets: 'allow' });
+function hasMigrationTarget(guest: GuestFacts, cluster: ClusterState, method: EvacuationMethod, config: FeasibilityConfig) {
+  const options = getMigrationOptions(guest, cluster, config, { method, olderTargets: 'allow' });
   return cluster.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, cluster, options).length === 0);
 }
 

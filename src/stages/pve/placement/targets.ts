@@ -57,8 +57,8 @@ export function getMigrationOptions(
   options: MigrationCheckOptions = {},
 ): MigrationCheckOptions {
   const configured = { disks: config.limits, forbiddenTargets: config.never_migrate_to };
-  if (config.guests === undefined || options.way !== undefined) return { ...configured, ...options };
-  return { ...configured, ...options, way: chooseEvacuationMethod(guest, cluster, config) };
+  if (config.guests === undefined || options.method !== undefined) return { ...configured, ...options };
+  return { ...configured, ...options, method: chooseEvacuationMethod(guest, cluster, config) };
 }
 
 /** Lists all other nodes with their obstacles. Nodes without obstacles come first, sorted by free capacity. */
@@ -174,7 +174,7 @@ export function placeGuests(
     const bytes = getRequiredMemoryBytes(guest);
     if (bytes.known && allowed.length > 0) {
       fitting.push({ id: guest.vmid, bytes: bytes.value, allowed });
-      if (migrationOptions.way === undefined || migrationOptions.way === 'disk-migration' || migrationOptions.way === 'ha-manager')
+      if (migrationOptions.method === undefined || migrationOptions.method === 'disk-migration' || migrationOptions.method === 'ha-manager')
         copied.push({ guest, targets: allowed });
     } else {
       const full = targets.some(

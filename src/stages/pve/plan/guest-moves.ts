@@ -34,13 +34,13 @@ export function planNodeEvacuation(node: string, cluster: ClusterState, config: 
  * @returns `undefined` if no node will be drained or the node is not part of a cluster.
  */
 export function searchMovesForNodePlans(
-  tracks: readonly NodePlan[],
+  nodePlans: readonly NodePlan[],
   cluster: ClusterState,
   config: Config,
 ): GuestMoveSearchResult | undefined {
-  const drained = tracks.filter((track) => track.drained || track.rebootReasons.length > 0);
+  const drained = nodePlans.filter((nodePlan) => nodePlan.drained || nodePlan.rebootReasons.length > 0);
   if (cluster.membership.kind === 'lone' || drained.length === 0) return undefined;
-  const leaving = drained.map((track) => track.node);
+  const leaving = drained.map((nodePlan) => nodePlan.node);
   return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config);
 }
 
@@ -52,18 +52,18 @@ const qemuPackage = 'pve-qemu-kvm';
 /**
  * Adds the planned guest moves to the node plans and sorts them into the order that the solver chose.
  *
- * @param tracks The node plans. This order is kept unless another one is better.
+ * @param nodePlans Their order is kept unless another one is better.
  */
 export function addGuestMovesToPlans(
-  tracks: readonly NodePlan[],
+  nodePlans: readonly NodePlan[],
   cluster: ClusterState,
   config: Config,
-): { readonly tracks: readonly NodePlan[]; readonly moves?: MigrationPlanSummary } {
-  const search = searchMovesForNodePlans(tracks, cluster, config);
-  if (search === undefined) return { tracks };
+): { readonly nodePlans: readonly NodePlan[]; readonly moves?: MigrationPlanSummary } {
+  const search = searchMovesForNodePlans(nodePlans, cluster, config);
+  if (search === undefined) return { nodePlans };
   const { problem, guests, solution } = search;
   const moves = summarizeMoves({ problem, guests, solution });
-  if (solution.kind !== 'planned') return { tracks, moves };
+  if (solution.kind !== 'planned') return { nodePlans, moves };
   const name = (node: number) => problem.nodes[node]?.name ?? '';
   const toPlannedMoves = (moves: readonly PlacementMove[]): readonly PlannedGuestMigration[] =>
     moves.map(({ guest, from, to }) => ({
@@ -74,19 +74,19 @@ export function addGuestMovesToPlans(
       bytes: problem.guests[guest]?.bytes ?? 0,
     }));
   const turns = new Map(solution.turns.map((turn, index) => [name(turn.node), { ...turn, index }]));
-  const getSortKey = (track: NodePlan, index: number) => {
-    const turn = turns.get(track.node);
-    if (track.node === cluster.ownNode) return tracks.length * 2;
+  const getSortKey = (nodePlan: NodePlan, index: number) => {
+    const turn = turns.get(nodePlan.node);
+    if (nodePlan.node === cluster.ownNode) return nodePlans.length * 2;
     return config.return_guests ? index : turn === undefined ? -1 : turn.index;
   };
-  const ordered = tracks
-    .map((track, index) => ({ track, index, at: getSortKey(track, index) }))
+  const ordered = nodePlans
+    .map((nodePlan, index) => ({ nodePlan, index, at: getSortKey(nodePlan, index) }))
     .sort((a, b) => a.at - b.at || a.index - b.index)
-    .map(({ track }): NodePlan => {
-      const turn = turns.get(track.node);
-      return turn === undefined ? track : { ...track, out: toPlannedMoves(turn.out), back: toPlannedMoves(turn.back) };
+    .map(({ nodePlan }): NodePlan => {
+      const turn = turns.get(nodePlan.node);
+      return turn === undefined ? nodePlan : { ...nodePlan, out: toPlannedMoves(turn.out), back: toPlannedMoves(turn.back) };
     });
-  return { tracks: ordered, moves };
+  return { nodePlans: ordered, moves };
 }
 
 function summarizeMoves({ problem, guests, solution }: GuestMoveSearchResult): MigrationPlanSummary {
@@ -113,8 +113,10 @@ function summarizeMoves({ problem, guests, solution }: GuestMoveSearchResult): M
   return { kind: 'planned', movedBytes: solution.movedBytes, boundBytes: solution.boundBytes, without, spare };
 }
 
-function listNodesUpgradingQemu(tracks: readonly Pick<NodePlan, 'node' | 'set'>[]): readonly string[] {
-  return tracks.filter((track) => track.set.changes.some((change) => change.name === qemuPackage)).map((track) => track.node);
+function listNodesUpgradingQemu(nodePlans: readonly Pick<NodePlan, 'node' | 'set'>[]): readonly string[] {
+  return nodePlans
+    .filter((nodePlan) => nodePlan.set.changes.some((change) => change.name === qemuPackage))
+    .map((nodePlan) => nodePlan.node);
 }
 
 const placeholderGuest = { kind: 'qemu', vmid: 0, name: '' } as const;

@@ -45,25 +45,29 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
  */
 export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
   if (config.manualNode !== undefined) return buildDrainPlan(config.manualNode, cluster, config);
-  const tracks: NodePlan[] = [];
+  const nodePlans: NodePlan[] = [];
   const skipped: SkippedMachine[] = [];
   for (const node of cluster.nodes) {
     const why = findNodeSkipReason(node, config, only);
     if (why !== undefined) skipped.push({ subject: node.name, ...why });
     else {
-      const track = buildNodePlan(node.name, cluster, config);
-      if (track.kind === 'left') skipped.push({ subject: node.name, ...track.reason });
-      else tracks.push(track.track);
+      const result = buildNodePlan(node.name, cluster, config);
+      if (result.kind === 'left') skipped.push({ subject: node.name, ...result.reason });
+      else nodePlans.push(result.nodePlan);
     }
   }
-  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(sortNodePlans(tracks, cluster.ownNode), cluster, config), left: skipped };
+  return {
+    takenAtMs: cluster.takenAtMs,
+    ...addGuestMovesToPlans(sortNodePlans(nodePlans, cluster.ownNode), cluster, config),
+    left: skipped,
+  };
 }
 
 /** Plans `proxroll drain`. The plan is empty if the node is unknown or does not respond, which the checks report. */
 function buildDrainPlan(manualNode: string, cluster: ClusterState, config: Config): Plan {
   const isReachable = cluster.nodes.some(({ name, host }) => name === manualNode && host.answered);
-  const tracks = isReachable ? [buildManualNodePlan(manualNode, cluster, config)] : [];
-  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(tracks, cluster, config), left: [], manualNode };
+  const nodePlans = isReachable ? [buildManualNodePlan(manualNode, cluster, config)] : [];
+  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(nodePlans, cluster, config), left: [], manualNode };
 }
 
 export function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
@@ -79,7 +83,9 @@ export function buildManualNodePlan(name: string, cluster: ClusterState, config:
   };
 }
 
-export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan } | { readonly kind: 'left'; readonly reason: SkipReason };
+export type NodePlanResult =
+  | { readonly kind: 'planned'; readonly nodePlan: NodePlan }
+  | { readonly kind: 'left'; readonly reason: SkipReason };
 
 /**
  * Plans one node from its current state.
@@ -87,7 +93,7 @@ export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan 
  * @throws If the node is unreachable. Call `findNodeSkipReason` first.
  */
 export function buildNodePlan(name: string, cluster: ClusterState, config: Config): NodePlanResult {
-  if (name === config.manualNode) return { kind: 'track', track: buildManualNodePlan(name, cluster, config) };
+  if (name === config.manualNode) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
     return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };
@@ -122,14 +128,14 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
   // Guests with a shutdown policy keep running if the node does not reboot.
   const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return {
-    kind: 'track',
-    track: {
+    kind: 'planned',
+    nodePlan: {
       node: name,
       steps,
       set,
       rebootReasons: reboots ? rebootReasons : [],
       drained,
-      guests: drained ? running.filter(({ way }) => !keepsGuestsRunning || !isShutdownMethod(way)) : [],
+      guests: drained ? running.filter(({ method }) => !keepsGuestsRunning || !isShutdownMethod(method)) : [],
       ...buildNote(
         name,
         cluster,
@@ -159,7 +165,7 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
   return {
     vmid,
     title: formatGuestTitle(guest),
-    way: method,
+    method,
     ...(evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, kind) ? { restarts: true } : {}),
     ...(memoryBytes.known ? { memoryBytes: memoryBytes.value } : {}),
   };
@@ -169,11 +175,11 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
  * Nodes with the least guest memory to migrate come first. The node that runs proxroll comes last, so that the other nodes have proved to
  * work before it goes down.
  */
-function sortNodePlans(tracks: readonly NodePlan[], ownNode: string): readonly NodePlan[] {
-  const sumMigratedBytes = (track: NodePlan) =>
-    track.guests.reduce((sum, guest) => sum + (evacuationNeedsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);
-  const localNodeLast = (track: NodePlan) => (track.node === ownNode ? 1 : 0);
-  return [...tracks].sort(
+function sortNodePlans(nodePlans: readonly NodePlan[], ownNode: string): readonly NodePlan[] {
+  const sumMigratedBytes = (nodePlan: NodePlan) =>
+    nodePlan.guests.reduce((sum, guest) => sum + (evacuationNeedsTargetNode(guest.method) ? (guest.memoryBytes ?? 0) : 0), 0);
+  const localNodeLast = (nodePlan: NodePlan) => (nodePlan.node === ownNode ? 1 : 0);
+  return [...nodePlans].sort(
     (a, b) => localNodeLast(a) - localNodeLast(b) || sumMigratedBytes(a) - sumMigratedBytes(b) || compareNamesIgnoringCase(a.node, b.node),
   );
 }

@@ -65,12 +65,12 @@ function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Conf
   const guestBlockers = findings
     .filter((finding) => isBlockingFinding(finding) && finding.subject === title)
     .map((finding) => explainFinding(finding, checked, config));
-  const track = plan.tracks.find(({ node }) => node === guest.node);
+  const nodePlan = plan.nodePlans.find(({ node }) => node === guest.node);
   const memory = findings.filter((finding) => finding.check === 'memory' && finding.subject === guest.node && isBlockingFinding(finding));
   return [
     ...guestBlockers,
     ...memory.map((finding) => explainFinding(finding, checked, config)),
-    ...explainWhyGuestStays(guest, title, track !== undefined, checked, config),
+    ...explainWhyGuestStays(guest, title, nodePlan !== undefined, checked, config),
   ];
 }
 
@@ -141,7 +141,7 @@ const maxStepsTried = 256;
  */
 function suggestMemoryFixes(plan: Plan, cluster: ClusterState, config: Config): readonly string[] {
   if (plan.moves === undefined || plan.moves.kind === 'planned') return [];
-  const search = searchMovesForNodePlans(plan.tracks, cluster, config);
+  const search = searchMovesForNodePlans(plan.nodePlans, cluster, config);
   if (search === undefined) return [];
   const { problem, guests } = search;
   const increase = findSmallestMemoryIncrease(problem, plan.moves.missingBytes);

@@ -20,7 +20,7 @@ import type { RestartCephStep, Step } from '../../../model/plan/step.ts';
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
   const { node, set, steps } = fresh;
   const plan = getAdmittedPlan(context);
-  const planned = plan.tracks.find((nodePlan) => nodePlan.node === node)?.set ?? set;
+  const planned = plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.set ?? set;
   const hasShrunk = isPackageSubset(set, planned) && !isPackageSubset(planned, set);
   const isApplied = hasShrunk && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery));
   const revised = addEffectsOfNodeSteps(replaceNodePlan(plan, fresh), node, steps, cluster, context);

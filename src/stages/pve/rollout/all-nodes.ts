@@ -55,7 +55,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
 
 export async function executeNodeRollout(context: RunContext, wasPaused: boolean): Promise<void> {
   const { config } = context.runtime;
-  const nodePlans = context.state().plan?.tracks ?? [];
+  const nodePlans = context.state().plan?.nodePlans ?? [];
   if (nodePlans.length === 0) return;
   // Load balancers are started again whenever the run pauses, so a resumed run has to stop them again.
   await runParallelStepGroup('balancer-off', () => planSuspendLoadBalancerSteps(context.getClusterState(), config), context, wasPaused);
@@ -99,12 +99,12 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
   const { plan, nodesDone, waves } = context.state();
   const isUpgraded = (name: string) => nodesDone.some(({ node }) => node === name) || waves.some(({ wave }) => wave === `after:${name}`);
-  return (plan?.tracks ?? []).filter(({ node }) => !isUpgraded(node));
+  return (plan?.nodePlans ?? []).filter(({ node }) => !isUpgraded(node));
 }
 
 function replanRemainingNodes(seen: ClusterState, context: RunContext): readonly NodePlan[] {
   const left = new Set(listRemainingNodePlans(context).map(({ node }) => node));
-  return buildClusterPlan(seen, context.runtime.config, context.state().only).tracks.filter(({ node }) => left.has(node));
+  return buildClusterPlan(seen, context.runtime.config, context.state().only).nodePlans.filter(({ node }) => left.has(node));
 }
 
 /** Makes a last attempt to revert the temporary changes that could not be reverted while their node was being patched. */

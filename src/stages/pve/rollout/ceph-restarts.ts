@@ -67,7 +67,7 @@ function planRestartsOnNodes(nodes: readonly string[], cluster: ClusterState, co
  */
 async function waitForStateToPlanFrom(nodes: readonly [string, ...string[]], context: RunContext): Promise<ClusterState> {
   const [first] = nodes;
-  const wereRestartsPlanned = context.state().plan?.tracks.some(({ steps }) => listPlannedCephRestarts(steps).length > 0) === true;
+  const wereRestartsPlanned = context.state().plan?.nodePlans.some(({ steps }) => listPlannedCephRestarts(steps).length > 0) === true;
   const needsHealthyCeph = wereRestartsPlanned && context.runtime.config.reboot !== 'never';
   let cluster = await (needsHealthyCeph ? waitForHealthyCeph(first, context) : waitForNodeFacts(first, context));
   if (!needsHealthyCeph && planRestartsOnNodes(nodes, cluster, context).steps.length > 0)

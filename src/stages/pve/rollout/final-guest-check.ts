@@ -30,7 +30,7 @@ const maxAgeMs = 15_000;
  */
 export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRunGuestCheck | undefined> {
   const { plan, guests: moves } = context.state();
-  if ((plan?.tracks.length ?? 0) === 0 && moves.length === 0) return undefined;
+  if ((plan?.nodePlans.length ?? 0) === 0 && moves.length === 0) return undefined;
   const poll = async (): Promise<PollResult<PostRunGuestCheck>> => {
     const { starting, ...after } = await observeGuests(context);
     if (starting) return { waitingFor: 'guests to start', timeoutMs: guestAutostartTimeoutS * 1000, onTimeout: () => after };
@@ -45,7 +45,7 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
   // Every node in the plan is queried, even if it was unreachable when the cluster state was last read.
   const nodes = context
     .getClusterState()
-    .nodes.filter(({ name, host }) => host.answered || plan?.tracks.some(({ node }) => node === name) === true);
+    .nodes.filter(({ name, host }) => host.answered || plan?.nodePlans.some(({ node }) => node === name) === true);
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
   const queryNodes = () => Promise.all(nodes.map(async ({ name }) => [name, await readOutdatedQemuVms(name, context)] as const));
@@ -127,7 +127,7 @@ async function findStoppedGuests(
   context: RunContext,
 ): Promise<{ readonly stopped: ReadonlySet<number>; readonly unanswered: readonly string[]; readonly starting: boolean }> {
   const { plan, guests: moves } = context.state();
-  const touched = new Set([...moves, ...(plan?.tracks.flatMap((nodePlan) => nodePlan.guests) ?? [])].map(({ vmid }) => vmid));
+  const touched = new Set([...moves, ...(plan?.nodePlans.flatMap((nodePlan) => nodePlan.guests) ?? [])].map(({ vmid }) => vmid));
   const down: GuestFacts[] = [];
   /** Holds the error of each unreachable node, so that the node is not queried again for each of its guests. */
   const silent = new Map<string, string>();
@@ -201,7 +201,7 @@ function getPlannedLocations(
   returnGuests: boolean,
 ): ReadonlyMap<number, { readonly title: string; readonly planned?: string }> {
   const places = new Map<number, { readonly title: string; readonly planned?: string }>();
-  const nodePlans = plan?.tracks ?? [];
+  const nodePlans = plan?.nodePlans ?? [];
   const homes = nodePlans.flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, planned: node })));
   // A guest has an expected node only if guests move back or the plan contains migration targets. Otherwise each target was chosen on the
   // fly.

@@ -200,7 +200,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     });
     return 'nothing-to-do';
   }
-  const { track: nodePlan } = planned;
+  const { nodePlan } = planned;
   await admitNodePlan(nodePlan, cluster, context);
   const osds = listNodeOsds(cluster, node);
   if (nodePlan.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);

@@ -58,7 +58,7 @@ export function estimateNodePatchPhaseDurations(
   earlier: readonly RunState[],
 ): readonly PatchDurationEstimate[] {
   const usual = buildStepDurationStats([...earlier, state]);
-  const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getStepDurationCategory) ?? [];
+  const steps = state.plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.steps.map(getStepDurationCategory) ?? [];
   if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
   const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
   const sum = (kinds: readonly StepDurationCategory[]) =>

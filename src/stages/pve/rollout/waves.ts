@@ -63,8 +63,8 @@ export function planAptRefreshSteps(cluster: ClusterState, config: Config, only:
     }));
 }
 
-export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly Step[] {
-  return tracks
+export function planPackageDownloadSteps(nodePlans: readonly NodePlan[]): readonly Step[] {
+  return nodePlans
     .filter((nodePlan) => !isEmptyPackageSet(nodePlan.set))
     .map(({ node, set }) => ({
       id: buildNodeStepId(node, 'fetch'),

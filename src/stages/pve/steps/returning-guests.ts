@@ -11,7 +11,7 @@ export function listReturningGuests(node: string, context: RunContext): readonly
   const { temporaryChanges, plan } = context.state();
   const services = ha.known && ha.value.kind === 'used' ? ha.value.services : [];
   const vmids = new Set([
-    ...(plan?.tracks ?? []).flatMap((track) => track.guests.map(({ vmid }) => vmid)),
+    ...(plan?.nodePlans ?? []).flatMap((nodePlan) => nodePlan.guests.map(({ vmid }) => vmid)),
     ...temporaryChanges.flatMap((change) => ('vmid' in change && change.home === node ? [change.vmid] : [])),
     ...services.flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [Number(sid.split(':')[1])] : [])),
   ]);

@@ -261,7 +261,7 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   const patched = nodesDone
     .filter(({ stage, packages, rebooted }) => stage === undefined && (packages > 0 || rebooted))
     .map(({ node }) => node);
-  const plannedVmids = new Set(plan?.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
+  const plannedVmids = new Set(plan?.nodePlans.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
   if (!(await mayBeMissingQuorumVotes(context))) return;
   await waitForChecksToPass(context, own, (seen) => {
     const hosting = seen.guests.known ? seen.guests.value.filter(({ vmid }) => plannedVmids.has(vmid)).map(({ node }) => node) : [];

@@ -120,15 +120,15 @@ export function stepStarted(
 /** @param moves - The VMID, source and target of each move of the drain, such as `101 pve1 pve2`. */
 export function planned(
   moves: readonly string[],
-  guests: readonly { vmid: number; way?: string }[] = [],
+  guests: readonly { vmid: number; method?: string }[] = [],
   name = 'pve1',
 ): readonly PastEvent[] {
   const out = moves.map((words) => words.split(' ')).map(([vmid, from, to]) => ({ vmid: Number(vmid), from, to }));
-  const tracks = [
+  const nodePlans = [
     { node: 'pve9', out: [], guests: [] },
     { node: name, out, guests },
   ];
-  return [[300, { type: 'plan.made', plan: { tracks } as unknown as Plan }]];
+  return [[300, { type: 'plan.made', plan: { nodePlans } as unknown as Plan }]];
 }
 
 /** @param failures - The operation, the target and the reason, such as `halt pve1 timeout`. */

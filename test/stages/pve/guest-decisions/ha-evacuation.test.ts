@@ -72,9 +72,9 @@ testDecisions([
         planned(
           [],
           [
-            { vmid: 101, way: 'ha-manager' },
-            { vmid: 102, way: 'ha-manager' },
-            { vmid: 103, way: 'ha-stop' },
+            { vmid: 101, method: 'ha-manager' },
+            { vmid: 102, method: 'ha-manager' },
+            { vmid: 103, method: 'ha-stop' },
           ],
         ),
       ],

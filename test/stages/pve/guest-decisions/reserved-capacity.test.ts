@@ -30,7 +30,7 @@ import {
 
 const small = guest(111, { node: 'pve1' });
 const plan = {
-  tracks: [{ node: 'pve2', out: [{ vmid: 111, title: 'vm 111 (small)', from: 'pve1', to: 'pve3', bytes: 1 }] }],
+  nodePlans: [{ node: 'pve2', out: [{ vmid: 111, title: 'vm 111 (small)', from: 'pve1', to: 'pve3', bytes: 1 }] }],
 } as unknown as Plan;
 
 const asked = (...refused: readonly number[]) =>

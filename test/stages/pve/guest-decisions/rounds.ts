@@ -107,8 +107,8 @@ export function maintenanceBegan(...services: readonly string[]): readonly PastE
 
 /** A plan with only the fields that a return reads. */
 export function planned(...nodes: readonly string[]): PastEvent {
-  const tracks = nodes.map((name) => ({ node: name, guests: [], out: [] }));
-  return [100, { type: 'plan.made', plan: { tracks } as unknown as Plan }];
+  const nodePlans = nodes.map((name) => ({ node: name, guests: [], out: [] }));
+  return [100, { type: 'plan.made', plan: { nodePlans } as unknown as Plan }];
 }
 
 export function task(type: string, ago: number, vmid = 101, outcome = 'OK'): Task {

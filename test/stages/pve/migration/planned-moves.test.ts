@@ -94,7 +94,7 @@ for (const returns of [true, false])
       assert.equal(outcome.kind, 'finished', `seed ${seed}: ${JSON.stringify('state' in outcome ? outcome.state.paused : outcome)}`);
       const { plan, made } = readMoves(journal);
       assert.equal(plan.moves?.kind, 'planned', `seed ${seed}`);
-      for (const { node, out = [], back = [] } of plan.tracks) {
+      for (const { node, out = [], back = [] } of plan.nodePlans) {
         const planned = [...out, ...back].map(({ vmid, from, to }) => `${vmid} ${from} ${to}`).sort();
         assert.deepEqual(made.get(node) ?? [], planned, `seed ${seed}, turn of ${node}`);
         if (out.some((move) => move.from !== node)) counts.madeRoom += 1;
@@ -125,7 +125,7 @@ test('plans no move that breaks an HA rule, and executes all moves as planned, i
       event.type === 'migration.started' && isManaged(event.vmid) ? [`${event.vmid} ${event.from} ${event.to}`] : [],
     );
     const wanted: string[] = [];
-    for (const { node, out = [], back = [] } of plan.tracks) {
+    for (const { node, out = [], back = [] } of plan.nodePlans) {
       const described = [...out, ...back].map(({ vmid, from, to }) => ({ vmid, text: `${vmid} ${from} ${to}` }));
       const ours = described.flatMap(({ vmid, text }) => (isManaged(vmid) ? [] : [text]));
       wanted.push(...described.flatMap(({ vmid, text }) => (isManaged(vmid) ? [text] : [])));

@@ -36,15 +36,15 @@ for (const [obligation, packages, keys, steps, named] of turns)
       nodes: [node('pve1'), node('pve2', { facts: { pending: knownValue(packages) } }), node('pve3')],
       guests: [guest(101, { node: 'pve2' }), guest(102, { node: 'pve2' })],
     });
-    const [track] = buildClusterPlan(cluster, config({ ...keys, guests: { by_vmid: { '102': 'shutdown' } } }), []).tracks;
-    const kinds = track?.steps.map(({ kind }) => kind).filter((kind) => /^(drain|upgrade|stop-guests|reboot)$/.test(kind));
+    const [nodePlan] = buildClusterPlan(cluster, config({ ...keys, guests: { by_vmid: { '102': 'shutdown' } } }), []).nodePlans;
+    const kinds = nodePlan?.steps.map(({ kind }) => kind).filter((kind) => /^(drain|upgrade|stop-guests|reboot)$/.test(kind));
     assert.equal(kinds?.join(' '), steps);
     assert.deepEqual(
-      track?.guests.map(({ vmid }) => vmid),
+      nodePlan?.guests.map(({ vmid }) => vmid),
       named,
     );
     assert.equal(
-      /vm 102 is shut down before the upgrade, because upgrading openvswitch-switch/.test(track?.note ?? ''),
+      /vm 102 is shut down before the upgrade, because upgrading openvswitch-switch/.test(nodePlan?.note ?? ''),
       packages.changes.some(({ name }) => name === vswitch.name),
     );
   });

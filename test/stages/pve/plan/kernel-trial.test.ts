@@ -55,7 +55,7 @@ test('plans no trial for a node that does not reboot or boots the same kernel', 
 
 test('the plan shows the trial of a kernel that is not installed yet', () => {
   const planned = buildNodePlan('pve2', buildCluster({ bootOnce: once, pending: knownValue(coming) }), config({ new_kernel: 'try' }));
-  const steps = planned.kind === 'track' ? planned.track.steps : [];
+  const steps = planned.kind === 'planned' ? planned.nodePlan.steps : [];
   const trial = steps.find((step) => step.kind === 'try-kernel');
   assert.equal(trial?.why, '6.17.4-1-pve is selected for one boot; a power cycle falls back to 6.14.8-2-pve');
 });

@@ -27,9 +27,9 @@ for (const [title, facts, change, keys, expected] of cases)
       nodes: [node('pve1'), node('pve2', { facts: { pending } }), node('pve3')],
       guests: [guest(101, { node: 'pve2', name: '', replicas: knownValue([facts]) })],
     });
-    const { tracks } = buildClusterPlan(cluster, config(keys), []);
+    const { nodePlans } = buildClusterPlan(cluster, config(keys), []);
     assert.deepEqual(
-      tracks.map((track) => track.note),
+      nodePlans.map((nodePlan) => nodePlan.note),
       [expected],
     );
   });

@@ -16,7 +16,7 @@ const title = 'vm 101';
 const move: PlannedGuestMigration = { vmid: 101, title, from: 'pve1', to: 'pve2', bytes: 0 };
 const plan: Plan = {
   takenAtMs: 0,
-  tracks: [track('pve1', { guests: [{ vmid: 101, title, way: 'live-migration' }], out: [move], back: [] })],
+  nodePlans: [track('pve1', { guests: [{ vmid: 101, title, method: 'live-migration' }], out: [move], back: [] })],
   left: [],
   moves: { kind: 'planned', movedBytes: 0, boundBytes: 0, without: { movedBytes: 0, stranded: [] }, spare: [] },
 };
@@ -81,7 +81,7 @@ const cases: readonly (readonly [
   ],
   [
     'reports an unplanned guest that was moved and then stopped',
-    history({ plan: { ...plan, tracks: [] }, guests: [guestMove('pve1', 'pve3', 'arrived')] }),
+    history({ plan: { ...plan, nodePlans: [] }, guests: [guestMove('pve1', 'pve3', 'arrived')] }),
     on('pve3', { status: knownValue({ kind: 'stopped' }) }),
     false,
     'the guest is not running: it was stopped by someone else, or shut itself down',

@@ -64,9 +64,9 @@ function predictInterruptions(
   if (planned.kind === 'left') return { reboots: false, restarted: [] };
   // Ceph daemons are restarted only after all nodes have been patched, and Ceph is checked again at that point. The restarts therefore
   // count only in the check at the start of the run, and do not delay this node's upgrade.
-  const steps = scope.when === 'start' ? planned.track.steps : [];
+  const steps = scope.when === 'start' ? planned.nodePlan.steps : [];
   return {
-    reboots: planned.track.rebootReasons.length > 0,
+    reboots: planned.nodePlan.rebootReasons.length > 0,
     restarted: steps.flatMap((step) => (step.kind === 'restart-ceph' ? step.daemons.map(({ type }) => type) : [])),
   };
 }

@@ -44,7 +44,7 @@ function checkNodeBackups(
 ): readonly FindingWithoutCheckName[] {
   if (withoutBackup.length === 0) return [];
   const { cluster, config } = context;
-  const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'track';
+  const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'planned';
   const severity = isPatched ? 'blocker' : 'warning';
   const unknown = filterByKind('unknown', withoutBackup);
   return [

@@ -40,14 +40,14 @@ testCheck('memory', [
 for (const returnGuests of [true, false])
   test(`never plans a drain onto a node in never_migrate_to (return_guests: ${returnGuests})`, () => {
     const cluster = withGuests(guest(101, { node: 'pve1' }), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' }));
-    const { tracks, moves } = buildClusterPlan(cluster, config({ never_migrate_to: ['pve2'], return_guests: returnGuests }), []);
+    const { nodePlans, moves } = buildClusterPlan(cluster, config({ never_migrate_to: ['pve2'], return_guests: returnGuests }), []);
     assert.equal(moves?.kind, 'planned');
     assert.deepEqual(
-      tracks.flatMap(({ out = [] }) => out).filter(({ to }) => to === 'pve2'),
+      nodePlans.flatMap(({ out = [] }) => out).filter(({ to }) => to === 'pve2'),
       [],
     );
     assert.deepEqual(
-      tracks.flatMap(({ back = [] }) => back).flatMap(({ vmid, to }) => (to === 'pve2' ? [vmid] : [])),
+      nodePlans.flatMap(({ back = [] }) => back).flatMap(({ vmid, to }) => (to === 'pve2' ? [vmid] : [])),
       returnGuests ? [102] : [],
     );
   });

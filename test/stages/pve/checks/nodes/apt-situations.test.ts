@@ -98,7 +98,7 @@ for (const [situation, set, finding, decision] of situations)
     const found = runCheck('packages', { cluster: seen });
     if (finding === 'nothing') assert.deepEqual(found, []);
     else assert.match(found.map(({ what, seen: text }) => `${what}: ${text}`).join(' | '), finding);
-    const planned = buildClusterPlan(seen, config(), []).tracks.some((track) => track.node === 'pve2');
+    const planned = buildClusterPlan(seen, config(), []).nodePlans.some((nodePlan) => nodePlan.node === 'pve2');
     const decided: Decision = found.some(isBlockingFinding) ? 'refused' : planned ? 'patched' : 'left alone';
     assert.equal(decided, decision);
     if (decision === 'left alone') assert.ok(isEmptyPackageSet(set));
