@@ -88,7 +88,7 @@ export async function simulateFinishedRun(spec: WorldSpec, seed: number, keys: u
   if (outcome.kind === 'finished') return run;
   const why =
     outcome.kind === 'blocked'
-      ? outcome.findings.map(({ what }) => what).join('; ')
+      ? outcome.findings.map(({ headline }) => headline).join('; ')
       : JSON.stringify('state' in outcome ? outcome.state.paused : outcome);
   throw new Error(`the simulated run with seed ${seed} did not finish: ${outcome.kind}: ${why}`);
 }

@@ -45,8 +45,8 @@ const requestHandler = createWebUiRequestHandler({
   sendAction: (request) =>
     requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parseWebUiActionResult, (error: Error) => ({
       refused: 'cannot reach the proxroll service that carries out actions from the web UI',
-      seen: error.message,
-      next: 'run this on the node: proxroll page on',
+      evidence: error.message,
+      advice: 'run this on the node: proxroll page on',
     })),
   isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((path) => existsSync(path))),
 });

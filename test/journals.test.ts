@@ -84,8 +84,8 @@ for (const [what, damage, says] of damages)
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
     const explanation = explainError(catchParseError(example.run, text));
     for (const temporaryChange of example.state.temporaryChanges)
-      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(temporaryChange)));
-    assert.match(explanation.next, new RegExp(`runs/${example.run}`));
+      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.advice.includes(formatRevertCommand(temporaryChange)));
+    assert.match(explanation.advice, new RegExp(`runs/${example.run}`));
     assert.equal(explanation.exit, Exit.blocked);
   });
 

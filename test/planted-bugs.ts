@@ -119,7 +119,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     scenario: 'world: three-nodes\ndrain: pve2\n',
     handlers: (real) => ({
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
-      manual: { ...real.manual, run: () => Promise.reject(new PauseError('node.drained', { what: 'drained', seen: '', next: '' })) },
+      manual: {
+        ...real.manual,
+        run: () => Promise.reject(new PauseError('node.drained', { headline: 'drained', evidence: '', advice: '' })),
+      },
     }),
   },
   {
@@ -274,7 +277,7 @@ do:
             const found = await real.reboot.probe(step, remembered, context);
             if (!found.yes || asked) return found;
             asked = true;
-            return { yes: false, seen: 'perhaps it did not', again: true };
+            return { yes: false, evidence: 'perhaps it did not', again: true };
           },
         },
       };

@@ -171,7 +171,10 @@ do: [{ when: start, alertmanager: receives, alert: DiskFailing, instance: 'pve3:
     bug: 'a pause does not say what to do',
     scenario: oneNodeDue,
     handlers: (real) => ({
-      upgrade: { ...real.upgrade, run: () => Promise.reject(new PauseError('upgrade.deadline', { what: 'too slow', seen: '', next: '' })) },
+      upgrade: {
+        ...real.upgrade,
+        run: () => Promise.reject(new PauseError('upgrade.deadline', { headline: 'too slow', evidence: '', advice: '' })),
+      },
     }),
   },
   {

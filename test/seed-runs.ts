@@ -217,7 +217,7 @@ async function findProblems(result: ScenarioResult, scenario: Scenario, main: Ag
   if (cancelledAt !== undefined) return [...broken, ...listCancellationProblems(result, true)];
   if (ending.kind === 'finished') return broken;
   if (ending.kind === 'paused' && ending.needsOperator === true && isToldToWaitForWindow(ending))
-    return [...broken, `the timer does not resume a run that waits for the next window (${ending.code ?? ''}: ${ending.what ?? ''})`];
+    return [...broken, `the timer does not resume a run that waits for the next window (${ending.code ?? ''}: ${ending.headline ?? ''})`];
   // A run with a one-hour deadline expires before the faults heal, and is right to pause for that reason.
   if (ending.kind === 'paused' && ending.code === 'run.deadline') return broken;
   // A run that cannot finish in this world without faults is not required to finish with them.

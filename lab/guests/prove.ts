@@ -27,6 +27,7 @@ import { guestOutcomes, type GuestOutcomeRow } from './outcomes.ts';
 import { listDeviationsFromPlan, observeGuests, describeObservedGuest, type PlannedEvacuation } from './observations.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import { commandOutputLayout, fromStored } from '../../src/model/stored-names.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import type { Suite } from '../suite.ts';
 import type { Verdict } from '../verification/verdict.ts';
@@ -124,16 +125,16 @@ async function writeConfig(cluster: LabCluster, lines: readonly string[]): Promi
 async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<number, string>> {
   await runAsOperator(cluster, 'proxroll check');
   const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll check --json', 60_000);
-  const { findings } = JSON.parse(stdout) as { readonly findings: readonly Finding[] };
+  const { findings } = fromStored(JSON.parse(stdout), commandOutputLayout) as { readonly findings: readonly Finding[] };
   const blockers = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
   return new Map(
     labGuestKinds.flatMap(({ vmid }) => {
       const finding = blockers.find((each) =>
-        new RegExp(`(^|cannot move: .*)(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(each.subject) ? each.what : each.subject),
+        new RegExp(`(^|cannot move: .*)(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(each.subject) ? each.headline : each.subject),
       );
       // A finding about several guests ends with their names, which are left out.
-      const what = finding?.what.replace(/(cannot move): .*$/, '$1') ?? '';
-      const text = finding === undefined ? '' : `${what}${finding.seen === '' ? '' : `: ${finding.seen}`}`;
+      const what = finding?.headline.replace(/(cannot move): .*$/, '$1') ?? '';
+      const text = finding === undefined ? '' : `${what}${finding.evidence === '' ? '' : `: ${finding.evidence}`}`;
       // The guest's name is removed because the row already starts with it.
       return text === ''
         ? []

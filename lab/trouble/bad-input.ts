@@ -152,7 +152,7 @@ async function verifyManualPause(fixture: ClusterFixture): Promise<readonly Verd
       ...findWrongExitCode(asked, 0),
       ...(phase === 'paused' && paused?.code === 'asked' ? [] : [`${phase} ${paused?.code ?? ''}`]),
       ...(lastStep.startsWith('pve/pve3/') ? [] : [`the last step was ${lastStep}`]),
-      ...(event.type === 'run.paused' && event.seen.includes('pve3') ? [] : [JSON.stringify(event)]),
+      ...(event.type === 'run.paused' && event.evidence.includes('pve3') ? [] : [JSON.stringify(event)]),
     ]),
     createVerdict('proxroll resume: follows the run and ends with the exit code for a pause', findWrongExitCode(resumed, 4)),
   ];

@@ -157,7 +157,7 @@ async function waitForServiceRunning(fixture: ClusterFixture): Promise<void> {
     if (exitCode === 0) return true;
     idleSinceMs = exitCode === 255 ? undefined : (idleSinceMs ?? Date.now());
     const last = (await readLatestJournalEntries(carrier)).at(-1)?.event;
-    if (last?.type === 'run.paused') logWithElapsedTime(fixture, `the run paused: ${last.what} [${last.code}]; it is started again`);
+    if (last?.type === 'run.paused') logWithElapsedTime(fixture, `the run paused: ${last.headline} [${last.code}]; it is started again`);
     else if (idleSinceMs === undefined || Date.now() - idleSinceMs < bootUnitTimeoutMs) return undefined;
     await runAsOperator(cluster, startServiceScript);
     return undefined;

@@ -106,9 +106,10 @@ async function resumeUntilEvent(
       throw new Error(`the run finished before the next power cut; the last one was ${cut.when}`);
     }
     if (event.type !== 'run.paused') return;
-    if (repairs === 4) throw new Error(`the run pauses again and again: ${event.what}`);
+    if (repairs === 4) throw new Error(`the run pauses again and again: ${event.headline}`);
     passed = seq + 1;
-    pauses.push(event);
+    const paused: ReportedPause = { code: event.code, what: event.headline, seen: event.evidence, next: event.advice, step: event.step };
+    pauses.push(paused);
     // The pause is written to the journal shortly before the service exits.
     await pollUntil('the service to end', 60_000, async () =>
       (await fixture.cluster.ssh.try(fixture.carrier.address, 'test "$(systemctl show --property=MainPID --value proxroll)" = 0'))
@@ -117,7 +118,7 @@ async function resumeUntilEvent(
         : undefined,
     );
     await runAsOperator(fixture.cluster, 'proxroll status');
-    await repair(fixture, event);
+    await repair(fixture, paused);
     await runAsOperator(fixture.cluster, 'systemctl start proxroll.service');
   }
 }

@@ -40,7 +40,7 @@ function wasAccepted({ journal, processes }: RunHistory, atMs: number, ...phrase
   const ids = processes.flatMap((process) => (process.atMs <= atMs ? (process.accept ?? []) : []));
   return journal
     .flatMap(({ event }) => (event.type === 'run.paused' && event.code === 'plan.moved' ? (event.acceptable ?? []) : []))
-    .some(({ id, what }) => ids.includes(id) && phrases.every((phrase) => what.includes(phrase)));
+    .some(({ id, headline }) => ids.includes(id) && phrases.every((phrase) => headline.includes(phrase)));
 }
 
 /** Finds a package or a reboot that the plan lacks. `moved_packages: go-on` accepts other packages, and with them their reboots. */

@@ -58,7 +58,7 @@ export function checkNoOsdLeftStopped({ journal, world }: RunHistory): string | 
   if (last.type === 'run.paused' && (last.code === 'host.silent' || last.code === 'reboot.deadline')) return undefined;
   const advice = [
     ...(last.type === 'run.abandoned' ? last.outstanding : []),
-    ...journal.slice(lastIndex).flatMap(({ event }) => (event.type === 'warned' ? [event.next] : [])),
+    ...journal.slice(lastIndex).flatMap(({ event }) => (event.type === 'warned' ? [event.advice] : [])),
   ];
   const stopped = world.ceph.daemons
     .ofType('osd')

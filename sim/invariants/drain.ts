@@ -57,7 +57,7 @@ function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHan
 function findLapse({ node, journalLength, endRequestedAt }: NodeHandover, history: RunHistory): string | undefined {
   const { facts, journal, world } = history;
   const pause = journal.slice(journalLength).find(({ event }) => event.type === 'run.paused')?.event;
-  const announced = pause?.type === 'run.paused' ? (/set to start whenever[^;]*/.exec(pause.seen)?.[0] ?? '') : '';
+  const announced = pause?.type === 'run.paused' ? (/set to start whenever[^;]*/.exec(pause.evidence)?.[0] ?? '') : '';
   const isAnnounced = (title: string): boolean => announced.includes(title) || / more$/.test(announced);
   const placedByOperator = new Set<number>();
   const fromIndex = journal[journalLength]?.at ?? facts.length;

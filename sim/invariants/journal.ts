@@ -178,7 +178,7 @@ function isKeptStoppedAndReported({ vmid }: SimGuest, journal: RunHistory['journ
 function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['journal']): boolean {
   return (
     lock !== undefined &&
-    journal.some(({ event }) => event.type === 'warned' && event.subject.startsWith(`${title} (`) && event.what.includes(`(${lock})`))
+    journal.some(({ event }) => event.type === 'warned' && event.subject.startsWith(`${title} (`) && event.headline.includes(`(${lock})`))
   );
 }
 

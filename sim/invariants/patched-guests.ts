@@ -11,7 +11,7 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
   if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
   // What a cancelled run lists as unfinished does not count, because it says only that the guest was changed, not that it is broken.
   const reported = journal.flatMap(({ event }) => {
-    if (event.type === 'warned') return [`${event.subject}: ${event.what}`];
+    if (event.type === 'warned') return [`${event.subject}: ${event.headline}`];
     return event.type === 'node.done'
       ? event.left.map((text) => `${event.node}: ${text}`)
       : event.type === 'run.finished'

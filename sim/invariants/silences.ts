@@ -10,6 +10,6 @@ export function checkNoSilenceLeft({ world: { alertmanager }, journal, config }:
   const [left] = alertmanager.activeSilences;
   if (left === undefined || !journal.some(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned')) return undefined;
   const warnings = journal.flatMap(({ event }) => (event.type === 'warned' && event.subject === 'Alertmanager' ? [event] : []));
-  const last = warnings.filter(({ what, takesBack }) => (takesBack ?? what).includes('left to expire')).at(-1);
+  const last = warnings.filter(({ headline, takesBack }) => (takesBack ?? headline).includes('left to expire')).at(-1);
   return last !== undefined && last.takesBack === undefined ? undefined : `the silence "${left.comment}" is still active after the run`;
 }

@@ -8,7 +8,7 @@ export function checkSnapshotLeftoversReported({ world, journal }: RunHistory): 
   if (last?.type !== 'run.finished' && last?.type !== 'run.abandoned') return undefined;
   const names = events.flatMap((event) => (event.type === 'run.began' ? [`proxroll-${event.run}`] : []));
   const reports = events.flatMap((event) => {
-    if (event.type === 'warned') return event.next === '' ? [] : [{ node: event.subject, left: [event.what, event.next] }];
+    if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });

@@ -53,7 +53,7 @@ export async function planSimulatedCluster(
 
 /** Returns one sentence for each finding or planned step in which the copy differs from the real cluster. */
 export function listCopyDifferences(real: DiscoveryWithPlan, copy: DiscoveryWithPlan): readonly string[] {
-  const formatFinding = ({ subject, what }: Finding): string => `${subject}: ${what}`;
+  const formatFinding = ({ subject, headline }: Finding): string => `${subject}: ${headline}`;
   const listRelevantFindings = (result: DiscoveryWithPlan): readonly string[] =>
     result.findings.filter((finding) => finding.severity !== 'info').map(formatFinding);
   const [realFindings, copyFindings] = [listRelevantFindings(real), listRelevantFindings(copy)];

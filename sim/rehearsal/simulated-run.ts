@@ -153,16 +153,16 @@ export function toAgentExit(outcome: RunOutcome): AgentExit {
   if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
   if (outcome.kind === 'blocked') {
     const blockers = outcome.findings.filter(isBlockingFinding);
-    return { kind: 'blocked', blockers: blockers.map(({ what }) => what), advice: blockers.map(({ next }) => next).join('; ') };
+    return { kind: 'blocked', blockers: blockers.map(({ headline }) => headline), advice: blockers.map(({ advice }) => advice).join('; ') };
   }
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
-  const { code = '', what = '', next = '', acceptable = [] } = outcome.state.paused ?? {};
+  const { code = '', headline = '', advice = '', acceptable = [] } = outcome.state.paused ?? {};
   const drained = findDrainedNode(outcome.state);
   return {
     kind: 'paused',
     code,
-    what,
-    advice: next,
+    headline,
+    advice,
     ...(outcome.kind === 'needs-operator' ? { needsOperator: true } : {}),
     ...(drained === undefined ? {} : { drainedNode: drained.node, differences: acceptable.map(({ id }) => id) }),
   };
@@ -210,13 +210,13 @@ async function checkNextTurn(node: string, runtime: Runtime): Promise<RehearsalO
     blocking = await runChecks();
   }
   if (blocking.length === 0) return { kind: 'goes-on' };
-  const joined = (field: 'what' | 'seen' | 'next'): string => [...new Set(blocking.map((finding) => finding[field]))].join('; ');
+  const joined = (field: 'headline' | 'evidence' | 'advice'): string => [...new Set(blocking.map((finding) => finding[field]))].join('; ');
   return {
     kind: 'paused',
     code: 'check.blocked',
-    what: joined('what'),
-    seen: joined('seen'),
-    next: `${joined('next')}; then: proxroll resume`,
+    headline: joined('headline'),
+    evidence: joined('evidence'),
+    advice: `${joined('advice')}; then: proxroll resume`,
   };
 }
 

@@ -154,7 +154,7 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
  * A fault must have separated them. If the run did, the operator does not help, so that the seed fails.
  */
 function listStrandedConsumers(world: World, ending: ScenarioEnding): readonly SimGuest[] {
-  const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.what ?? '']);
+  const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.headline ?? '']);
   return world.guests.all.filter(
     (guest) =>
       guest.up &&
@@ -182,7 +182,7 @@ function wasDisplacedByFault({ vmid, node, interruptions }: SimGuest, { spec, lo
  * back, which makes the last boot look older than the upgrade.
  */
 function rebootIntoNewRelease(world: World, ending: ScenarioEnding): void {
-  const node = world.nodes.find(({ name }) => 'what' in ending && ending.what?.startsWith(`${name} has not rebooted`) === true);
+  const node = world.nodes.find(({ name }) => 'headline' in ending && ending.headline?.startsWith(`${name} has not rebooted`) === true);
   const isExplained = world.log.entries.some(
     ({ event }) => event.type === 'fault' && /^clock jumps by -|will boot its old kernel$/.test(event.text),
   );
@@ -209,12 +209,12 @@ function bootNewestKernel(world: World): void {
 }
 
 function isNamedInEnding({ title }: SimGuest, ending: ScenarioEnding): boolean {
-  return 'what' in ending && ending.what?.includes(`${title} (`) === true;
+  return 'headline' in ending && ending.headline?.includes(`${title} (`) === true;
 }
 
 /** When a storage is reported as unavailable, the operator starts the guest that serves it. */
 function servesNamedStorage({ vmid }: SimGuest, ending: ScenarioEnding, { storages }: World): boolean {
-  const text = ending.kind === 'blocked' ? undefined : 'what' in ending ? ending.what : '';
+  const text = ending.kind === 'blocked' ? undefined : 'headline' in ending ? ending.headline : '';
   return storages.all.some(({ id, servedBy }) => servedBy === vmid && (text?.includes(`storage ${id} `) ?? true));
 }
 

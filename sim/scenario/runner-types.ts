@@ -10,7 +10,7 @@ export interface AgentExit {
   /** The pause code, if the run paused. */
   readonly code?: string;
   /** The pause message, if the run paused. */
-  readonly what?: string;
+  readonly headline?: string;
   /** The advice of the pause, or of the findings that blocked the start. */
   readonly advice?: string;
   /** The messages of the findings that blocked the start. */

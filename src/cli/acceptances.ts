@@ -22,7 +22,7 @@ export function describeAcceptancesOrThrow(
     by: undefined,
     atMs: 0,
   });
-  if (unmatched.length === 0) return granted.map(({ id, what }) => `Accepting ${id} for this run: ${what}`);
+  if (unmatched.length === 0) return granted.map(({ id, headline }) => `Accepting ${id} for this run: ${headline}`);
   const ids = [...new Set(reported.map(({ id }) => id))].filter((id) => !acceptedIds.includes(id));
   throw new CommandRefusedError(
     `cannot accept ${formatList(unmatched)}: no current finding has ${unmatched.length === 1 ? 'this id' : 'these ids'}`,

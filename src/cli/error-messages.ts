@@ -16,44 +16,45 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import { InvalidConfigError, CommandRefusedError } from './errors.ts';
 
 export interface ErrorExplanation {
-  readonly what: string;
-  /** The evidence, such as a command's output. Empty if there is nothing to add to `what`. */
-  readonly seen: string;
-  readonly next: string;
+  readonly headline: string;
+  /** The evidence, such as a command's output. Empty if there is nothing to add to `headline`. */
+  readonly evidence: string;
+  readonly advice: string;
   readonly exit: ExitCode;
 }
 
 /** Explains an error to the user. An error of an unexpected type is reported as a bug. */
 export function explainError(error: unknown): ErrorExplanation {
-  if (error instanceof CommandRefusedError) return { what: error.what, seen: error.seen, next: error.next, exit: error.exit };
+  if (error instanceof CommandRefusedError)
+    return { headline: error.headline, evidence: error.evidence, advice: error.advice, exit: error.exit };
   if (error instanceof InvalidConfigError)
     return {
-      what: `the configuration has ${pluralize(error.problems.length, 'problem')}; nothing was changed`,
-      seen: '',
-      next: `correct the file, then check it with: proxroll ${formatConfigOption(error.problems)}config check`,
+      headline: `the configuration has ${pluralize(error.problems.length, 'problem')}; nothing was changed`,
+      evidence: '',
+      advice: `correct the file, then check it with: proxroll ${formatConfigOption(error.problems)}config check`,
       exit: Exit.usage,
     };
-  if (error instanceof PauseError) return { ...error.reason, what: `${error.reason.what} [${error.code}]`, exit: Exit.paused };
+  if (error instanceof PauseError) return { ...error.reason, headline: `${error.reason.headline} [${error.code}]`, exit: Exit.paused };
   if (error instanceof ShellError) return explainShellFailure(error);
   if (error instanceof UnparsableOutputError)
     return {
-      what: `${error.host} returned output that proxroll cannot parse`,
-      seen: `\`${error.command}\`, ${error.field}: ${error.seen}`,
-      next: 'run that command on the node yourself; if its output looks right, report a bug',
+      headline: `${error.host} returned output that proxroll cannot parse`,
+      evidence: `\`${error.command}\`, ${error.field}: ${error.evidence}`,
+      advice: 'run that command on the node yourself; if its output looks right, report a bug',
       exit: Exit.blocked,
     };
   if (error instanceof CommandFailedError)
     return {
-      what: `${error.argv[0] ?? 'a command'} failed on ${error.host}`,
-      seen: `\`${error.argv.join(' ')}\` exited with code ${error.answer.exitCode}: ${summarizeCommandOutput(error.answer)}`,
-      next: 'run that command on the node yourself and fix the error that it reports',
+      headline: `${error.argv[0] ?? 'a command'} failed on ${error.host}`,
+      evidence: `\`${error.argv.join(' ')}\` exited with code ${error.answer.exitCode}: ${summarizeCommandOutput(error.answer)}`,
+      advice: 'run that command on the node yourself and fix the error that it reports',
       exit: Exit.blocked,
     };
   if (error instanceof JournalDamagedError)
     return {
-      what: `the journal of run ${error.run} cannot be read`,
-      seen: error.detail,
-      next: [
+      headline: `the journal of run ${error.run} cannot be read`,
+      evidence: error.detail,
+      advice: [
         ...(error.before?.temporaryChanges ?? []).map(
           (change) =>
             `${describeTemporaryChange(change)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(change)}`,
@@ -64,9 +65,9 @@ export function explainError(error: unknown): ErrorExplanation {
     };
   if (error instanceof DiskFullError)
     return {
-      what: 'the disk that holds /var/lib/proxroll is full',
-      seen: error.message,
-      next: `free space there, then: ${error instanceof DiskFullAtStartError ? 'try again; no run was started' : 'proxroll resume'}`,
+      headline: 'the disk that holds /var/lib/proxroll is full',
+      evidence: error.message,
+      advice: `free space there, then: ${error instanceof DiskFullAtStartError ? 'try again; no run was started' : 'proxroll resume'}`,
       exit: Exit.paused,
     };
   return explainFileSystemError(error) ?? explainBug(error);
@@ -90,8 +91,8 @@ const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: stri
 };
 
 function explainShellFailure(error: ShellError): ErrorExplanation {
-  const [what, next] = shellFailureMessages[error.kind];
-  return { what: `${error.host} ${what}`, seen: error.message, next, exit: Exit.blocked };
+  const [headline, advice] = shellFailureMessages[error.kind];
+  return { headline: `${error.host} ${headline}`, evidence: error.message, advice, exit: Exit.blocked };
 }
 
 /** Explains file system errors. Returns `undefined` for a missing file under /var/lib/proxroll, which is reported as a bug instead. */
@@ -100,26 +101,31 @@ function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
   const { code, path, message } = error as NodeJS.ErrnoException;
   const file = path ?? 'a file';
   if (code === 'EACCES' || code === 'EPERM')
-    return { what: `you do not have permission to access ${file}`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
+    return {
+      headline: `you do not have permission to access ${file}`,
+      evidence: message,
+      advice: 'run proxroll as root',
+      exit: Exit.usage,
+    };
   if (code === 'ENOSPC' || code === 'EDQUOT')
     return {
-      what: `the disk that holds ${file} is full`,
-      seen: message,
-      next: 'free up space on that disk, then try again',
+      headline: `the disk that holds ${file} is full`,
+      evidence: message,
+      advice: 'free up space on that disk, then try again',
       exit: Exit.paused,
     };
   if (code === 'EROFS')
     return {
-      what: `${file} is on a read-only file system`,
-      seen: message,
-      next: 'check dmesg for disk errors, then try again',
+      headline: `${file} is on a read-only file system`,
+      evidence: message,
+      advice: 'check dmesg for disk errors, then try again',
       exit: Exit.paused,
     };
   if (path !== undefined && code !== undefined && (code !== 'ENOENT' || !path.startsWith('/var/lib/proxroll/')))
     return {
-      what: `${path} cannot be accessed`,
-      seen: message,
-      next: 'check the path with ls -ld and look for disk errors in dmesg, then try again',
+      headline: `${path} cannot be accessed`,
+      evidence: message,
+      advice: 'check the path with ls -ld and look for disk errors in dmesg, then try again',
       exit: Exit.usage,
     };
   return undefined;
@@ -127,9 +133,10 @@ function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
 
 function explainBug(error: unknown): ErrorExplanation {
   return {
-    what: 'this is a bug in proxroll',
-    seen: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
-    next: 'check the state of the run: proxroll status; then repeat the command with --debug and report the output to the maintainer (dpkg -s proxroll)',
+    headline: 'this is a bug in proxroll',
+    evidence: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
+    advice:
+      'check the state of the run: proxroll status; then repeat the command with --debug and report the output to the maintainer (dpkg -s proxroll)',
     exit: Exit.bug,
   };
 }
@@ -146,10 +153,10 @@ export function formatCliError(error: unknown, { width, debug }: ErrorFormatOpti
   const problems = error instanceof InvalidConfigError ? error.problems.map(formatConfigProblem) : [];
   const stack = debug && explanation.exit === Exit.bug ? listStackLines(error) : [];
   return [
-    ...wrapWithIndent('proxroll: ', explanation.what, width),
+    ...wrapWithIndent('proxroll: ', explanation.headline, width),
     ...problems.map((problem) => `  ${problem}`),
-    ...(explanation.seen === '' ? [] : wrapWithIndent('    seen: ', explanation.seen, width)),
-    ...(explanation.next === '' ? [] : wrapWithIndent('    next: ', explanation.next, width)),
+    ...(explanation.evidence === '' ? [] : wrapWithIndent('    seen: ', explanation.evidence, width)),
+    ...(explanation.advice === '' ? [] : wrapWithIndent('    next: ', explanation.advice, width)),
     ...stack,
     '',
   ].join('\n');

@@ -5,12 +5,12 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 export class CommandRefusedError extends Error {
   override readonly name = 'CommandRefusedError';
   constructor(
-    readonly what: string,
-    readonly seen: string,
-    readonly next: string,
+    readonly headline: string,
+    readonly evidence: string,
+    readonly advice: string,
     readonly exit: ExitCode = Exit.usage,
   ) {
-    super([what, seen, next].filter((part) => part !== '').join('; '));
+    super([headline, evidence, advice].filter((part) => part !== '').join('; '));
   }
 }
 
@@ -25,12 +25,12 @@ export function createNotRootError(): CommandRefusedError {
 /**
  * Creates the error for a machine that is not a Proxmox VE node.
  *
- * @param seen The evidence, such as `pveversion is not installed`.
+ * @param evidence For example, `pveversion is not installed`.
  */
-export function createNotProxmoxError(seen: string): CommandRefusedError {
+export function createNotProxmoxError(evidence: string): CommandRefusedError {
   return new CommandRefusedError(
     'this machine is not a Proxmox VE node',
-    seen,
+    evidence,
     'install and run proxroll on one node of the cluster; to try it on this machine: proxroll demo',
   );
 }

@@ -49,7 +49,7 @@ export async function describeNextScheduledRun(session: CliSession): Promise<Nex
   const config = await session.config();
   const { isActive, nextStartMs: startsMs } = timer.value;
   if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
-  const issues = findTimerIssues(config, timer.value).map(({ what }) => capitalizeSentence(what));
+  const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
   return { ...omitUndefined({ startsMs }), notes: [formatNextStart(startsMs, config), ...issues] };
 }
 
@@ -72,7 +72,8 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
   const result = await readTimer(session);
   const timer = result?.known === true ? result.value : undefined;
   const issues = [...findScheduleWindowIssues(config, nowMs), ...(timer === undefined ? [] : findTimerIssues(config, timer))];
-  if (result?.known === false) issues.push({ severity: 'note', key: 'schedule', what: `the timer could not be checked: ${result.why}` });
+  if (result?.known === false)
+    issues.push({ severity: 'note', key: 'schedule', headline: `the timer could not be checked: ${result.why}` });
   if (timer !== undefined && isTimerOverridden(timer)) {
     const systemd = await session.environment.openTimer?.();
     const startsMs = await Promise.all(timer.calendars.map(async (calendar) => (await systemd?.listStarts(calendar)) ?? []));

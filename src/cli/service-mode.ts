@@ -98,7 +98,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
         };
       return {
         level: 'err',
-        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.what ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,
+        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.headline ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,
       };
     }
     case 'wait-cancelled':

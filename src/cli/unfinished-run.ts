@@ -88,22 +88,26 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
     state = await findNewestUnfinishedRun(actions);
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
-    const what = `the journal of run ${error.run} cannot be read`;
-    const next = 'to see which temporary changes remain and how to undo them, run: proxroll status';
-    return { finding: { ...lockFindingFields, severity: 'unknown', what, seen: error.detail, next }, exit: Exit.blocked };
+    const headline = `the journal of run ${error.run} cannot be read`;
+    const advice = 'to see which temporary changes remain and how to undo them, run: proxroll status';
+    return { finding: { ...lockFindingFields, severity: 'unknown', headline, evidence: error.detail, advice }, exit: Exit.blocked };
   }
   if (state === undefined) return undefined;
-  const toBlockingRun = (exit: ExitCode, what: string, seen: string, next: string): BlockingRun => {
-    return { finding: { ...lockFindingFields, severity: 'blocker', what: `run ${state.run} ${what}`, seen, next }, exit, state };
+  const toBlockingRun = (exit: ExitCode, headline: string, evidence: string, advice: string): BlockingRun => {
+    return {
+      finding: { ...lockFindingFields, severity: 'blocker', headline: `run ${state.run} ${headline}`, evidence, advice },
+      exit,
+      state,
+    };
   };
   const drained = findDrainedNode(state);
   if (drained !== undefined)
     return { finding: { ...lockFindingFields, severity: 'blocker', ...describeDrainedBlocker(drained) }, exit: Exit.paused, state };
   if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
-  const { what = 'reason unknown', next = resumeOrCancelHint } = state.paused ?? {};
-  const cancelHint = mentionsCancelCommand(next) ? '' : ', or cancel it: proxroll cancel';
-  return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
+  const { headline = 'reason unknown', advice = resumeOrCancelHint } = state.paused ?? {};
+  const cancelHint = mentionsCancelCommand(advice) ? '' : ', or cancel it: proxroll cancel';
+  return toBlockingRun(Exit.paused, 'is paused', headline, `${advice}${cancelHint}`);
 }
 
 /** @throws CommandRefusedError if there is a blocking run. */
@@ -111,14 +115,14 @@ export function refuseIfBlocked(session: CliSession, blockingRun: BlockingRun | 
   if (blockingRun === undefined) return;
   const { finding, exit } = blockingRun;
   if (json) session.printJson({ outcome: 'blocked', findings: [finding] });
-  throw new CommandRefusedError(`${finding.what}, so nothing was started`, finding.seen, finding.next, exit);
+  throw new CommandRefusedError(`${finding.headline}, so nothing was started`, finding.evidence, finding.advice, exit);
 }
 
-function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'what' | 'seen' | 'next'> {
+function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'headline' | 'evidence' | 'advice'> {
   return {
-    what: `${node} is drained for manual maintenance`,
-    seen: '',
-    next: `when the work on ${node} is done: proxroll undrain ${node}`,
+    headline: `${node} is drained for manual maintenance`,
+    evidence: '',
+    advice: `when the work on ${node} is done: proxroll undrain ${node}`,
   };
 }
 
@@ -130,8 +134,8 @@ function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'what' | '
 export function assertNoOtherNodeIsDrained(state: RunState | undefined, undrain: string | undefined): void {
   const drained = state && findDrainedNode(state);
   if (drained === undefined || drained.node === undrain) return;
-  const { what, seen, next } = describeDrainedBlocker(drained);
-  throw new CommandRefusedError(`${what}, so the run was not resumed`, seen, next, Exit.paused);
+  const { headline, evidence, advice } = describeDrainedBlocker(drained);
+  throw new CommandRefusedError(`${headline}, so the run was not resumed`, evidence, advice, Exit.paused);
 }
 
 /** A journal stores the advice of a pause only as text. Earlier releases called the command `abandon`. */

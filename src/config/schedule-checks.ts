@@ -15,7 +15,7 @@ export interface ScheduleIssue {
   /** An `error` means that runs do not start when the administrator expects them to. */
   readonly severity: 'error' | 'note';
   readonly key: 'schedule' | 'windows';
-  readonly what: string;
+  readonly headline: string;
 }
 
 /** The schedule in the packaged `proxroll.timer`. */
@@ -49,16 +49,16 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
   if (config.schedule.length > 0 && isTimerOverridden(timer))
     issues.push({
       severity: 'error',
-      what: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
+      headline: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
     });
   // An inactive timer is not reported as out of date, because it receives the configured schedule when it is started.
   if (timer.isActive && !isScheduleApplied(config, timer))
     issues.push({
       severity: 'note',
-      what: 'the configured schedule has not been applied to proxroll.timer yet; to update it: proxroll config apply',
+      headline: 'the configured schedule has not been applied to proxroll.timer yet; to update it: proxroll config apply',
     });
   if (!timer.isActive && config.schedule.length > 0)
-    issues.push({ severity: 'note', what: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
+    issues.push({ severity: 'note', headline: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
   return issues.map((issue) => ({ ...issue, key: 'schedule' }));
 }
 
@@ -76,10 +76,10 @@ export function findScheduleWindowIssues(config: ScheduleConfig, nowMs: number):
     .join('; ');
   if (names === '') return [];
   const isNever = overlaps.every((overlap) => overlap === 'none');
-  const what = isNever
+  const headline = isNever
     ? `no run can ever start, because no maintenance window is open at ${names}; change schedule or windows`
     : `a maintenance window is not always open at ${names}; a start outside the windows is refused`;
-  return [{ severity: isNever ? 'error' : 'note', key: 'schedule', what }];
+  return [{ severity: isNever ? 'error' : 'note', key: 'schedule', headline }];
 }
 
 /**
@@ -98,9 +98,9 @@ export function findTimerWindowIssues(
   const isOverridden = timer !== undefined && isTimerOverridden(timer);
   const when = isOverridden ? formatTimerTriggers(timer) : 'Sunday at 04:00 by default';
   const fix = isOverridden ? 'change windows, or the timer: systemctl edit proxroll.timer' : 'set schedule to a time inside a window';
-  const what = `the timer can never start a run, because no window is open when it fires (${when}); ${fix}`;
+  const headline = `the timer can never start a run, because no window is open when it fires (${when}); ${fix}`;
   // If the timer is inactive, this is only a note, because the maintenance windows may be meant for manual runs alone.
-  return [{ severity: timer?.isActive === true ? 'error' : 'note', key: 'windows', what }];
+  return [{ severity: timer?.isActive === true ? 'error' : 'note', key: 'windows', headline }];
 }
 
 /** Lists the packaged timer's starts over the next year. It uses this machine's time zone, whatever `time_zone` says. */

@@ -51,19 +51,19 @@ export function applyAcceptances(
   return findings.map((finding) => {
     const id = getAcceptanceId(finding);
     if (id === undefined) return finding;
-    if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', next: 'no action needed; accepted for this run' };
-    return { ...finding, id, next: `${finding.next}; or accept this finding for one run: add --accept ${id} to proxroll ${command}` };
+    if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: 'no action needed; accepted for this run' };
+    return { ...finding, id, advice: `${finding.advice}; or accept this finding for one run: add --accept ${id} to proxroll ${command}` };
   });
 }
 
 /** Lists the findings to which `applyAcceptances` has given an id. */
 export function listAcceptableFindings(findings: readonly Finding[]): readonly AcceptableFinding[] {
-  return findings.flatMap(({ id, subject, what }) => (id === undefined ? [] : [{ id, subject, what }]));
+  return findings.flatMap(({ id, subject, headline }) => (id === undefined ? [] : [{ id, subject, headline }]));
 }
 
 /** A reason why a node does not count as recovered: something that worked before patching is still missing, or could not be checked. */
 export interface RecoveryProblem {
-  readonly what: string;
+  readonly headline: string;
   readonly key?: FindingKey;
 }
 
@@ -88,7 +88,7 @@ export function judgeRecoveryProblems(
   const open = problems.filter((problem) => !accepted.includes(problem));
   const acceptable = open.flatMap((problem) => {
     const id = getId(problem);
-    return id === undefined ? [] : [{ id, subject: node, what: problem.what }];
+    return id === undefined ? [] : [{ id, subject: node, headline: problem.headline }];
   });
   return { open, accepted, acceptable: acceptable.length === open.length ? acceptable : [] };
 }

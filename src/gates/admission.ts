@@ -213,11 +213,11 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
     severity: 'blocker',
     subject: 'cluster',
     ...(approval === undefined
-      ? { what: 'no plan is approved for the timer', seen: '' }
+      ? { headline: 'no plan is approved for the timer', evidence: '' }
       : {
-          what: `the cluster has changed since plan ${approval.digest} was approved`,
-          seen: describePlanDifferences(approval.digest, approval.plan, plan),
+          headline: `the cluster has changed since plan ${approval.digest} was approved`,
+          evidence: describePlanDifferences(approval.digest, approval.plan, plan),
         }),
-    next: `review the plan: proxroll plan; then: proxroll approve ${computePlanDigest(plan)}`,
+    advice: `review the plan: proxroll plan; then: proxroll approve ${computePlanDigest(plan)}`,
   };
 }

@@ -42,15 +42,15 @@ export function judgeAlertmanager(
   const subject = 'cluster';
   if (!facts.known) {
     const fix = 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check';
-    const seen = facts.why;
+    const evidence = facts.why;
     return names.length === 0
-      ? { severity: 'warning', subject, what: 'Alertmanager cannot be queried, so alerts may not be silenced', seen, next: fix }
+      ? { severity: 'warning', subject, headline: 'Alertmanager cannot be queried, so alerts may not be silenced', evidence, advice: fix }
       : {
           severity: 'blocker',
           subject,
-          what: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
-          seen,
-          next: `${fix}; or remove alertmanager.wait_for`,
+          headline: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
+          evidence,
+          advice: `${fix}; or remove alertmanager.wait_for`,
         };
   }
   const { blockingAlerts, uptimeMs } = facts.value;
@@ -59,9 +59,9 @@ export function judgeAlertmanager(
   return {
     severity: 'blocker',
     subject,
-    what: 'Alertmanager has just started and may not know all firing alerts yet',
-    seen: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
-    next: 'wait until Prometheus has sent its alerts again',
+    headline: 'Alertmanager has just started and may not know all firing alerts yet',
+    evidence: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
+    advice: 'wait until Prometheus has sent its alerts again',
     passes: true,
   };
 }
@@ -78,9 +78,9 @@ function describeFiringAlerts(titles: readonly string[]): Omit<Finding, 'check'>
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${titles.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(titles)}`,
-    seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
-    next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
+    headline: `${titles.length === 1 ? 'an alert is' : 'alerts are'} firing: ${formatShortList(titles)}`,
+    evidence: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
+    advice: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
     passes: true,
   };
 }

@@ -43,17 +43,17 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
     obstacles.push({
       check: 'boot-loader',
       severity: 'blocker',
-      what: `${node} may not boot kernel ${wanted}`,
-      seen: `it is missing on ${lacking.length} of ${partitions.length} EFI partitions: ${contents}`,
-      next: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
+      headline: `${node} may not boot kernel ${wanted}`,
+      evidence: `it is missing on ${lacking.length} of ${partitions.length} EFI partitions: ${contents}`,
+      advice: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
     });
   if (gone.length > 0)
     obstacles.push({
       check: 'boot-loader',
       severity: 'warning',
-      what: `an EFI partition of ${node} is missing, so the node can only boot from the remaining ones`,
-      seen: `listed, but missing: ${formatList(gone.map(({ uuid }) => uuid))}`,
-      next: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
+      headline: `an EFI partition of ${node} is missing, so the node can only boot from the remaining ones`,
+      evidence: `listed, but missing: ${formatList(gone.map(({ uuid }) => uuid))}`,
+      advice: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
     });
   return obstacles;
 }
@@ -72,9 +72,9 @@ function checkFstabDisks({ node, facts: { neededDisks, diskUuids, fileSystems } 
     .map(({ place, uuid }) => ({
       check: 'next-boot',
       severity: 'blocker',
-      what: `${node} would stop in emergency mode at its next boot`,
-      seen: `/etc/fstab mounts ${place} from UUID ${uuid}, but no such file system exists`,
-      next: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
+      headline: `${node} would stop in emergency mode at its next boot`,
+      evidence: `/etc/fstab mounts ${place} from UUID ${uuid}, but no such file system exists`,
+      advice: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
     }));
 }
 
@@ -86,9 +86,9 @@ function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadines
     {
       check: 'next-boot',
       severity: 'blocker',
-      what: `/etc/pve would be missing on ${node} after its next boot`,
-      seen: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, but pve-cluster needs a non-loopback address`,
-      next: `on ${node}: add its IP address and name to /etc/hosts, and verify with: getent ahosts ${node}`,
+      headline: `/etc/pve would be missing on ${node} after its next boot`,
+      evidence: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, but pve-cluster needs a non-loopback address`,
+      advice: `on ${node}: add its IP address and name to /etc/hosts, and verify with: getent ahosts ${node}`,
     },
   ];
 }
@@ -132,9 +132,9 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
         // While the kernel is not installed yet, the missing module is only a prediction, so it is reported as a warning. DKMS may still
         // build the module against headers that were installed manually.
         severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
-        what: `${node} would boot kernel ${next} without the DKMS module ${name}`,
-        seen: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
-        next: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${name}/${version} --all`,
+        headline: `${node} would boot kernel ${next} without the DKMS module ${name}`,
+        evidence: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
+        advice: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${name}/${version} --all`,
         // A missing ZFS module gets no key, so `--accept` cannot override it: without the module, the node could not import its pools.
         ...(name === 'zfs' ? {} : { key: { kind: 'dkms', names: [`${name}@${next}`] } }),
       },
@@ -167,8 +167,8 @@ function createUnknownObstacle(node: string, question: string, why: string): Obs
   return {
     check: 'next-boot',
     severity: 'unknown',
-    what: `cannot determine ${question}`,
-    seen: why,
-    next: `fix the failing command on ${node}, then: proxroll check`,
+    headline: `cannot determine ${question}`,
+    evidence: why,
+    advice: `fix the failing command on ${node}, then: proxroll check`,
   };
 }

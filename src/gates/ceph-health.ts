@@ -107,12 +107,17 @@ export function findUncleanPlacementGroups({
   if (unsettledPgs === 0) return undefined;
   const groups = `${pluralize(unsettledPgs, 'placement group')} ${unsettledPgs === 1 ? 'is' : 'are'} not active+clean`;
   const brake = flags.find((flag) => recoveryBlockingFlags.includes(flag));
-  const problem = { what: 'Ceph is not clean', seen: groups, endangers: ['stop-osds'] } as const;
-  if (brake !== undefined) return { ...problem, next: `let Ceph finish moving data: ceph osd unset ${brake}` };
+  const problem = { headline: 'Ceph is not clean', evidence: groups, endangers: ['stop-osds'] } as const;
+  if (brake !== undefined) return { ...problem, advice: `let Ceph finish moving data: ceph osd unset ${brake}` };
   // Peering placement groups count as recovering, unless Ceph raises PG_AVAILABILITY, which shows that they are stuck.
   if (heals !== true || checks.includes('PG_AVAILABILITY'))
-    return { ...problem, next: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
-  return { ...problem, what: 'Ceph is rebalancing or recovering', next: 'no action needed; to follow the progress: ceph -s', passes: true };
+    return { ...problem, advice: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
+  return {
+    ...problem,
+    headline: 'Ceph is rebalancing or recovering',
+    advice: 'no action needed; to follow the progress: ceph -s',
+    passes: true,
+  };
 }
 
 /**
@@ -128,18 +133,18 @@ const anyDaemonStop: readonly CephWork[] = ['stop-daemons'];
 const anyDisruption: readonly CephWork[] = ['move-guests', 'stop-daemons'];
 
 function buildUnknownHealthFinding(why: string): CephFinding {
-  const next = 'run ceph -s on this node; when it shows the monitors in quorum: proxroll check';
-  return { severity: 'unknown', subject: 'cluster', what: 'the health of Ceph is unknown', seen: why, next };
+  const advice = 'run ceph -s on this node; when it shows the monitors in quorum: proxroll check';
+  return { severity: 'unknown', subject: 'cluster', headline: 'the health of Ceph is unknown', evidence: why, advice };
 }
 
 function buildExternalCephFinding(why: string): CephFinding {
-  const what = 'the health of the external Ceph in /etc/pve/ceph.conf is not checked';
+  const headline = 'the health of the external Ceph in /etc/pve/ceph.conf is not checked';
   return {
     severity: 'info',
     subject: 'cluster',
-    what,
-    seen: `no node is set up to run Ceph daemons, and querying the Ceph status failed: ${why}`,
-    next: '',
+    headline,
+    evidence: `no node is set up to run Ceph daemons, and querying the Ceph status failed: ${why}`,
+    advice: '',
   };
 }
 
@@ -149,14 +154,14 @@ function buildExternalCephFinding(why: string): CephFinding {
  */
 function deferUntilFirstNode({ passes, ...finding }: CephFinding): CephFinding {
   if (finding.severity === 'warning') return finding;
-  return { ...finding, severity: 'warning', next: 'no action needed; the run waits for Ceph before it stops an OSD', passes: true };
+  return { ...finding, severity: 'warning', advice: 'no action needed; the run waits for Ceph before it stops an OSD', passes: true };
 }
 
 function describeRestartTask({ node, user, upid }: TaskFacts): CephProblem {
   return {
-    what: `a task on ${node} is restarting or stopping Ceph daemons`,
-    seen: `started by ${user}; ${upid}`,
-    next: 'wait for the task to finish',
+    headline: `a task on ${node} is restarting or stopping Ceph daemons`,
+    evidence: `started by ${user}; ${upid}`,
+    advice: 'wait for the task to finish',
     endangers: anyDaemonStop,
     passes: true,
   };
@@ -169,9 +174,9 @@ function listDownOsds({ osdStates, osds, osdsUp }: PresentCephFacts): readonly C
   if (count === 0) return [];
   return [
     {
-      what: `${pluralize(count, 'OSD')} of Ceph ${count === 1 ? 'is' : 'are'} down`,
-      seen: down === undefined ? `${osdsUp} of ${osds} are up` : formatShortList(down),
-      next: 'start each OSD that is down, or mark it out if its disk has failed (ceph osd out ID); then wait until Ceph is clean',
+      headline: `${pluralize(count, 'OSD')} of Ceph ${count === 1 ? 'is' : 'are'} down`,
+      evidence: down === undefined ? `${osdsUp} of ${osds} are up` : formatShortList(down),
+      advice: 'start each OSD that is down, or mark it out if its disk has failed (ceph osd out ID); then wait until Ceph is clean',
       endangers: ['stop-osds'],
     },
   ];
@@ -181,9 +186,9 @@ function listMissingManager({ managers }: PresentCephFacts): readonly CephProble
   if (managers?.active !== '') return [];
   return [
     {
-      what: 'Ceph has no active manager',
-      seen: 'without an active manager, Ceph reports an outdated state of its placement groups',
-      next: 'on a node with a manager: systemctl restart ceph-mgr.target',
+      headline: 'Ceph has no active manager',
+      evidence: 'without an active manager, Ceph reports an outdated state of its placement groups',
+      advice: 'on a node with a manager: systemctl restart ceph-mgr.target',
       endangers: anyDaemonStop,
     },
   ];
@@ -200,27 +205,28 @@ function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly 
   const warnings = unaccepted.filter(
     (code) => !errors.includes(code) && !harmlessCephCodes.includes(code) && !isJudgedDirectly(code, ceph),
   );
-  const next = 'see ceph health detail and fix the cause; if it is harmless, add the code to harmless_ceph_checks';
+  const advice = 'see ceph health detail and fix the cause; if it is harmless, add the code to harmless_ceph_checks';
   return [
-    ...reportIfAny(blockingErrors, { what: 'Ceph reports an error', next, endangers: anyDisruption }),
+    ...reportIfAny(blockingErrors, { headline: 'Ceph reports an error', advice, endangers: anyDisruption }),
     ...reportIfAny(warnings, {
-      what: 'Ceph has a health warning that may make a reboot unsafe',
-      next,
+      headline: 'Ceph has a health warning that may make a reboot unsafe',
+      advice,
       endangers: warnings.some((code) => stalledIoCodes.includes(code)) ? anyDisruption : anyDaemonStop,
     }),
     ...reportIfAny(
       relevant.filter((code) => acceptedCodes.includes(code) && errors.includes(code)),
       {
-        what: 'Ceph reports an error, which does not stop the run because it is listed in harmless_ceph_checks',
-        next: 'remove the code from harmless_ceph_checks once its cause is fixed',
+        headline: 'Ceph reports an error, which does not stop the run because it is listed in harmless_ceph_checks',
+        advice: 'remove the code from harmless_ceph_checks once its cause is fixed',
         endangers: [],
       },
     ),
     ...reportIfAny(
       keyCodes.filter((code) => !acceptedCodes.includes(code)),
       {
-        what: 'Ceph uses or allows an insecure key type',
-        next: 'proxroll never rotates keys: once all daemons and clients are updated, rotate them as the Proxmox VE documentation describes',
+        headline: 'Ceph uses or allows an insecure key type',
+        advice:
+          'proxroll never rotates keys: once all daemons and clients are updated, rotate them as the Proxmox VE documentation describes',
         endangers: [],
       },
     ),
@@ -239,8 +245,8 @@ function isJudgedDirectly(code: string, ceph: PresentCephFacts): boolean {
   return uncleanPgCodes.includes(code) && ceph.unsettledPgs > 0;
 }
 
-function reportIfAny(codes: readonly string[], problem: Omit<CephProblem, 'seen'>): readonly CephProblem[] {
-  return codes.length === 0 ? [] : [{ ...problem, seen: formatList(codes) }];
+function reportIfAny(codes: readonly string[], problem: Omit<CephProblem, 'evidence'>): readonly CephProblem[] {
+  return codes.length === 0 ? [] : [{ ...problem, evidence: formatList(codes) }];
 }
 
 interface SetFlag {
@@ -258,11 +264,11 @@ function listFlagProblems(ceph: PresentCephFacts, request: CephJudgementRequest)
   const harmless = others.filter(
     ({ flag, isAccepted }) => harmlessCephFlags.includes(flag) || (isAccepted && !failoverBlockingFlags.includes(flag)),
   );
-  const report = (flags: readonly SetFlag[], what: string, advice: string, endangers: readonly CephWork[]) => {
+  const report = (flags: readonly SetFlag[], headline: string, advice: string, endangers: readonly CephWork[]) => {
     const commands = [...new Set(flags.map(({ unsetCommand }) => unsetCommand))];
     return reportIfAny(
       flags.map(({ label }) => label),
-      { what, next: `${advice}: ${commands.join('; ')}`, endangers },
+      { headline, advice: `${advice}: ${commands.join('; ')}`, endangers },
     );
   };
   return [
@@ -315,9 +321,9 @@ function listUnfinishedReleaseUpgrade({ release, checks }: PresentCephFacts, nod
   if (ahead.length === 0) return [];
   return [
     {
-      what: 'an upgrade to a new Ceph release is unfinished',
-      seen: `the cluster is at ${release}, but a restart would start a newer release on ${formatList(ahead)}`,
-      next: `finish the upgrade manually, in this order: ${cephReleaseUpgradeSteps}`,
+      headline: 'an upgrade to a new Ceph release is unfinished',
+      evidence: `the cluster is at ${release}, but a restart would start a newer release on ${formatList(ahead)}`,
+      advice: `finish the upgrade manually, in this order: ${cephReleaseUpgradeSteps}`,
       endangers: anyDaemonStop,
     },
   ];

@@ -6,7 +6,7 @@ import { formatList, formatShortList } from '../model/text/format.ts';
 /** The kinds of work on a node that Ceph's state can endanger. `stop-daemons` covers daemons of every type, including OSDs. */
 export type CephWork = 'move-guests' | 'stop-daemons' | 'stop-osds' | 'reboot';
 
-export interface CephProblem extends Pick<Finding, 'what' | 'seen' | 'next' | 'passes'> {
+export interface CephProblem extends Pick<Finding, 'headline' | 'evidence' | 'advice' | 'passes'> {
   /** The work that must not be done while the problem lasts. */
   readonly endangers: readonly CephWork[];
 }
@@ -42,12 +42,13 @@ function listPoolProblems(node: string, { pools = [], indispensableHosts, unsett
   if (withoutSpare.length > 0 ? isRefused !== false : isRefused === true && unsettledPgs === 0)
     return [
       {
-        what: `a Ceph pool would stop serving I/O without the OSDs of ${node}`,
-        seen:
+        headline: `a Ceph pool would stop serving I/O without the OSDs of ${node}`,
+        evidence:
           withoutSpare.length > 0
             ? describePools(withoutSpare)
             : '"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean',
-        next: 'make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only',
+        advice:
+          'make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only',
         endangers: ['stop-osds'],
       },
     ];
@@ -56,9 +57,9 @@ function listPoolProblems(node: string, { pools = [], indispensableHosts, unsett
   if (withOneSpare.length === 0) return [];
   return [
     {
-      what: `some Ceph data has only one copy while the OSDs of ${node} are down`,
-      seen: describePools(withOneSpare),
-      next: 'a disk failure during that time would lose data; make sure that backups are current, or add redundancy to the pool',
+      headline: `some Ceph data has only one copy while the OSDs of ${node} are down`,
+      evidence: describePools(withOneSpare),
+      advice: 'a disk failure during that time would lose data; make sure that backups are current, or add redundancy to the pool',
       endangers: [],
     },
   ];
@@ -75,9 +76,9 @@ function listQuorumProblems(node: string, { monitors }: PresentCephFacts, isOnNo
   if (inQuorum.filter((id) => !isOnNode('mon', id)).length >= needed) return [];
   return [
     {
-      what: `Ceph would lose monitor quorum without ${node}`,
-      seen: `${inQuorum.length} of ${configured} are in quorum, and ${needed} are needed`,
-      next: 'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
+      headline: `Ceph would lose monitor quorum without ${node}`,
+      evidence: `${inQuorum.length} of ${configured} are in quorum, and ${needed} are needed`,
+      advice: 'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
       endangers: ['reboot'],
     },
   ];
@@ -87,9 +88,9 @@ function listManagerProblems(node: string, { managers }: PresentCephFacts, isOnN
   if (managers === undefined || ![managers.active, ...managers.standbys].every((id) => isOnNode('mgr', id))) return [];
   return [
     {
-      what: `Ceph would have no manager without ${node}`,
-      seen: 'this node runs the active Ceph manager, and there is no standby',
-      next: 'add a manager on another node: pveceph mgr create',
+      headline: `Ceph would have no manager without ${node}`,
+      evidence: 'this node runs the active Ceph manager, and there is no standby',
+      advice: 'add a manager on another node: pveceph mgr create',
       endangers: ['reboot'],
     },
   ];
@@ -115,9 +116,9 @@ function listCephFsProblems(
   const usage = guests.length > 0 ? `it is used by ${formatShortList(guests)}` : 'clients that mount it would hang until the node is back';
   return [
     {
-      what: `CephFS would be unavailable without ${node}`,
-      seen: `no standby on another node can take over ${formatList([...new Set(needs)])}; ${usage}`,
-      next: 'add a metadata server on another node: pveceph mds create',
+      headline: `CephFS would be unavailable without ${node}`,
+      evidence: `no standby on another node can take over ${formatList([...new Set(needs)])}; ${usage}`,
+      advice: 'add a metadata server on another node: pveceph mds create',
       endangers: guests.length > 0 ? ['reboot'] : [],
     },
   ];

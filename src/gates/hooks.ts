@@ -60,7 +60,7 @@ export function doesFailedHookBlockDisruption(last: HookExecution, subject: Hook
 }
 
 export interface HookProgramProblem {
-  readonly what: string;
+  readonly headline: string;
   readonly fix: string;
 }
 
@@ -71,20 +71,23 @@ export interface HookProgramProblem {
 export function findHookProgramProblem(program: string, { components, error }: ResolvedPath): HookProgramProblem | undefined {
   const file = components.at(-1);
   if (error !== undefined || file === undefined)
-    return { what: `${program} cannot be found (${error ?? 'no such path'})`, fix: 'create it, or correct the path in the configuration' };
-  if (!file.mode.startsWith('-')) return { what: `${program} is not a regular file`, fix: 'correct the path in the configuration' };
+    return {
+      headline: `${program} cannot be found (${error ?? 'no such path'})`,
+      fix: 'create it, or correct the path in the configuration',
+    };
+  if (!file.mode.startsWith('-')) return { headline: `${program} is not a regular file`, fix: 'correct the path in the configuration' };
   // The mode of a symbolic link has no meaning. Who can replace the link depends on its folder.
   for (const { path, mode, owner } of components.filter((component) => !component.mode.startsWith('l'))) {
     const name = path === program ? program : `${path}, which leads to ${program},`;
     const fix = (command: string) => `move the program to a folder such as /usr/local/sbin, or run: ${command}`;
-    if (owner !== 'root') return { what: `${name} belongs to ${owner} instead of root`, fix: fix(`chown root ${posixQuote(path)}`) };
+    if (owner !== 'root') return { headline: `${name} belongs to ${owner} instead of root`, fix: fix(`chown root ${posixQuote(path)}`) };
     if (mode[5] !== 'w' && mode[8] !== 'w') continue;
     // A sticky folder such as /tmp is meant to be shared, so its mode must not be changed.
     const isShared = mode[9] === 't';
     return {
-      what: `${name} is writable by users other than root`,
+      headline: `${name} is writable by users other than root`,
       fix: isShared ? 'move the program to a folder such as /usr/local/sbin' : fix(`chmod go-w ${posixQuote(path)}`),
     };
   }
-  return /[xst]/.test(file.mode) ? undefined : { what: `${program} is not executable`, fix: `run: chmod u+x ${posixQuote(program)}` };
+  return /[xst]/.test(file.mode) ? undefined : { headline: `${program} is not executable`, fix: `run: chmod u+x ${posixQuote(program)}` };
 }

@@ -2,9 +2,9 @@
 import type { ExecutableLocation, InstallationFacts, PathPermissions } from '../model/installation/installation-facts.ts';
 
 export interface InstallationRefusal {
-  readonly what: string;
-  readonly seen: string;
-  readonly next: string;
+  readonly headline: string;
+  readonly evidence: string;
+  readonly advice: string;
 }
 
 /** The sandbox of at least one unit hides these folders, or they are emptied at boot. */
@@ -17,15 +17,15 @@ const reinstallProgram =
 export function findServiceInstallRefusal(facts: InstallationFacts): InstallationRefusal | undefined {
   if (facts.isDebianPackageInstalled)
     return {
-      what: 'the Debian package of proxroll is installed, and it already provides the service',
-      seen: '',
-      next: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
+      headline: 'the Debian package of proxroll is installed, and it already provides the service',
+      evidence: '',
+      advice: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
     };
   if (!facts.isSystemdRunning)
     return {
-      what: 'systemd is not running on this machine',
-      seen: '',
-      next: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
+      headline: 'systemd is not running on this machine',
+      evidence: '',
+      advice: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
     };
   const useSystemNodeJs = `install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node ${facts.program.path} service install`;
   return findLocationRefusal('proxroll', facts.program, reinstallProgram) ?? findLocationRefusal('Node.js', facts.nodeJs, useSystemNodeJs);
@@ -33,27 +33,29 @@ export function findServiceInstallRefusal(facts: InstallationFacts): Installatio
 
 function findLocationRefusal(name: string, location: ExecutableLocation, reinstall: string): InstallationRefusal | undefined {
   const { path, permissions, missingFiles } = location;
-  if (path.includes('/_npx/')) return { what: `${name} is in the cache of npx, which npm may delete`, seen: path, next: reinstall };
+  if (path.includes('/_npx/'))
+    return { headline: `${name} is in the cache of npx, which npm may delete`, evidence: path, advice: reinstall };
   const hidden = hiddenFolders.find((folder) => path.startsWith(`${folder}/`));
   if (hidden !== undefined)
-    return { what: `${name} is installed under ${hidden}, which the sandboxed services cannot use`, seen: path, next: reinstall };
+    return { headline: `${name} is installed under ${hidden}, which the sandboxed services cannot use`, evidence: path, advice: reinstall };
   if (/[^\w./@+-]/.test(path))
-    return { what: `the path of ${name} contains a space or another special character`, seen: path, next: reinstall };
+    return { headline: `the path of ${name} contains a space or another special character`, evidence: path, advice: reinstall };
   const [missing] = missingFiles;
-  if (missing !== undefined) return { what: `this copy of ${name} is incomplete`, seen: `${missing} does not exist`, next: reinstall };
+  if (missing !== undefined)
+    return { headline: `this copy of ${name} is incomplete`, evidence: `${missing} does not exist`, advice: reinstall };
   const writable = permissions.find(isWritableByNonRoot);
   if (writable !== undefined)
     return {
-      what: `a user other than root could modify ${name}, which the service executes as root`,
-      seen: formatPermissions(writable),
-      next: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
+      headline: `a user other than root could modify ${name}, which the service executes as root`,
+      evidence: formatPermissions(writable),
+      advice: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
     };
   const unreadable = permissions.find((entry) => !isUsableByEveryone(entry, path));
   if (unreadable === undefined) return undefined;
   return {
-    what: `the unprivileged user of the web UI could not read ${name}`,
-    seen: formatPermissions(unreadable),
-    next: `run: chmod -R o+rX ${unreadable.path} if that path holds nothing private, and repeat the command`,
+    headline: `the unprivileged user of the web UI could not read ${name}`,
+    evidence: formatPermissions(unreadable),
+    advice: `run: chmod -R o+rX ${unreadable.path} if that path holds nothing private, and repeat the command`,
   };
 }
 

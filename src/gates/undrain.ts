@@ -23,18 +23,18 @@ export interface MaintainedNodeFacts {
 /** Returns why the work on the node is not finished, or `undefined` if nothing shows that. None of these reasons can be overridden. */
 export function findUnfinishedMaintenance(node: string, facts: MaintainedNodeFacts): PauseReason | undefined {
   const { unfinishedPackages: packages, versionBefore, version, hasRebooted, rebootReasons } = facts;
-  const refuse = (what: string, seen: string, fix: string) => ({
-    what: `${what}, so it stays drained`,
-    seen,
-    next: `${fix}; then: proxroll undrain ${node}`,
+  const refuse = (headline: string, evidence: string, fix: string) => ({
+    headline: `${headline}, so it stays drained`,
+    evidence,
+    advice: `${fix}; then: proxroll undrain ${node}`,
   });
   if (!packages.known) return refuse(`the state of the packages on ${node} is unknown`, packages.why, `on ${node}: dpkg --audit`);
   if (packages.value !== 'none') {
     const { names, isDpkgRunning, repair } = packages.value;
-    const seen = `not fully installed: ${formatTruncatedList(names) || 'unnamed packages'}`;
+    const evidence = `not fully installed: ${formatTruncatedList(names) || 'unnamed packages'}`;
     return isDpkgRunning
-      ? refuse(`${node} is still installing packages`, seen, 'wait until the installation has finished')
-      : refuse(`${node} has half-installed packages`, seen, `on ${node}: ${repair}`);
+      ? refuse(`${node} is still installing packages`, evidence, 'wait until the installation has finished')
+      : refuse(`${node} has half-installed packages`, evidence, `on ${node}: ${repair}`);
   }
   if (!version.known) return refuse(`the version of Proxmox VE on ${node} is unknown`, version.why, `on ${node}: pveversion`);
   if (versionBefore === undefined) return undefined;
@@ -63,10 +63,10 @@ export function protectReturningGuests(
   guests: readonly ReturningGuestNeeds[],
 ): readonly RecoveryProblem[] {
   return problems.map((problem) => {
-    const { what, key } = problem;
+    const { headline, key } = problem;
     if (key?.kind !== 'storage' && key?.kind !== 'interface') return problem;
     const { kind, names } = key;
     const users = guests.filter(({ needs }) => needs === 'unknown' || needs[kind].some((name) => names.includes(name)));
-    return users.length === 0 ? problem : { what: `${what} (needed by ${formatTruncatedList(users.map(({ title }) => title))})` };
+    return users.length === 0 ? problem : { headline: `${headline} (needed by ${formatTruncatedList(users.map(({ title }) => title))})` };
   });
 }

@@ -172,7 +172,7 @@ function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection
 async function refreshLists(row: InventoryRow, hostShell: HostShell, argv: Argv, { ports }: Runtime): Promise<InventoryRow> {
   const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
   if (result.known && result.value?.passes === true) return row;
-  const error = result.known ? result.value?.seen : result.why;
+  const error = result.known ? result.value?.evidence : result.why;
   const lastListRefresh: PackageListRefreshAttempt = { atMs: ports.clock.now(), ...omitUndefined({ error }) };
   return { ...row, lastListRefresh };
 }

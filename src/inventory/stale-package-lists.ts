@@ -39,18 +39,18 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     }),
   );
   const stale = new Map(checked.flat());
-  const next = 'refresh the lists: proxroll updates --refresh';
+  const advice = 'refresh the lists: proxroll updates --refresh';
   const left = plan.left.map((skipped) => {
     const why = isSkippedAsUpToDate(skipped) ? stale.get(skipped.subject) : undefined;
-    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, lift: next };
+    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, lift: advice };
   });
-  const warnings = [...stale].map(([subject, seen]): Finding => ({
+  const warnings = [...stale].map(([subject, evidence]): Finding => ({
     check: 'packages',
     severity: 'warning',
     subject,
-    what: `${subject} may have updates that its package lists do not show`,
-    seen,
-    next,
+    headline: `${subject} may have updates that its package lists do not show`,
+    evidence,
+    advice,
   }));
   return { cluster, plan: { ...plan, left }, findings: [...findings, ...warnings] };
 }

@@ -68,7 +68,7 @@ function formatNewAcceptances(event: RunEvent): readonly RunLogLine[] {
   const accepted = 'accepted' in event ? (event.accepted ?? []) : [];
   return accepted
     .filter(({ atMs }) => atMs === accepted.at(-1)?.atMs)
-    .map((finding) => warning(toSingleLine(`accepted${formatCaller(finding)}: ${finding.what} (${finding.id})`)));
+    .map((finding) => warning(toSingleLine(`accepted${formatCaller(finding)}: ${finding.headline} (${finding.id})`)));
 }
 
 /** Formats one event without step ids. */
@@ -157,8 +157,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
     case 'warned':
-      if (event.takesBack !== undefined) return { level: 'info', text: `${event.subject}: ${event.what}` };
-      return warning(`${event.subject}: ${event.what}${event.next === '' ? '' : `; next: ${event.next}`}`);
+      if (event.takesBack !== undefined) return { level: 'info', text: `${event.subject}: ${event.headline}` };
+      return warning(`${event.subject}: ${event.headline}${event.advice === '' ? '' : `; next: ${event.advice}`}`);
     case 'run.paused':
       return { level: getPauseLevel(event), text: describePause(event, event.step) };
     case 'run.finished': {
@@ -207,7 +207,7 @@ function describeHookEnd(event: Extract<RunEvent, { type: 'hook.ended' }>, { hoo
 
 function describePause(event: Extract<RunEvent, { type: 'run.paused' }>, location: string | undefined): string {
   const where = location === undefined ? '' : ` at ${location}`;
-  return `run paused${where} [${event.code}]${formatCaller(event)}: ${event.what}; seen: ${event.seen}; next: ${event.next}`;
+  return `run paused${where} [${event.code}]${formatCaller(event)}: ${event.headline}; seen: ${event.evidence}; next: ${event.advice}`;
 }
 
 function describeWave(
@@ -330,8 +330,8 @@ export function formatFindingLogLines(findings: readonly Finding[]): readonly Ru
     text: toSingleLine(
       [
         `${finding.severity}: ${formatFindingTitle(finding)}`,
-        ...(finding.seen === '' ? [] : [`seen: ${finding.seen}`]),
-        ...(finding.next === '' ? [] : [`next: ${finding.next}`]),
+        ...(finding.evidence === '' ? [] : [`seen: ${finding.evidence}`]),
+        ...(finding.advice === '' ? [] : [`next: ${finding.advice}`]),
       ].join('; '),
     ),
   }));

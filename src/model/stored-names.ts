@@ -11,7 +11,6 @@
  * - `page`: the web UI.
  * - `wish`: a request to pause or cancel, or an action of the web UI. `told` says that the request was delivered.
  * - `whole`: dpkg was in a clean state, or a journal is intact.
- * - `what`, `seen`, `next`: the headline, evidence and advice of a finding or pause.
  * - `left`: skipped machines, or work that remains. `lift` is how to stop a machine from being skipped.
  * - `gets`: what a plan does to a machine.
  * - `unheard`: why a node has had no contact with its cluster.
@@ -34,6 +33,9 @@ export const storedNames = {
   hasMessages: 'told',
   nodePlans: 'tracks',
   method: 'way',
+  headline: 'what',
+  evidence: 'seen',
+  advice: 'next',
 } as const;
 
 const storedEventTypes = { 'change.made': 'loan.taken', 'change.reverted': 'loan.returned' } as const;
@@ -49,6 +51,9 @@ interface Layout {
 }
 
 export const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMessages: true } as const;
+const finding = { headline: true, evidence: true, advice: true } as const;
+const pause = { ...finding, acceptable: finding } as const;
+const rehearsalOutcome = { ...finding, findings: finding } as const;
 
 export const planLayout = {
   nodePlans: { guests: { method: true } },
@@ -56,31 +61,63 @@ export const planLayout = {
 
 export const savedPlanLayout = {
   ...planLayout,
+  findings: finding,
 } as const;
+
+export const lastStartLayout = { findings: finding } as const;
+
+export const clusterStateLayout = {
+  membership: {
+    quorum: { value: { qdevice: { evidence: true } } },
+  },
+  nodes: { host: { facts: { zfs: { value: { pools: { evidence: true } } } } } },
+} as const;
+
+/** The answers of the privileged helper to the web UI. The two processes may belong to different releases during an upgrade. */
+export const webUiResultLayout = { ...finding, facts: { lastStart: lastStartLayout } } as const;
 
 export const runStatusLayout = {
   temporaryChanges: temporaryChangeLayout,
+  paused: pause,
+  warnings: finding,
 } as const;
 
 export const runReportLayout = {
   totals: { unrevertedChanges: true },
   temporaryChanges: temporaryChangeLayout,
+  headline: false,
+  paused: pause,
+  findings: finding,
+  warnings: finding,
+  accepted: finding,
 } as const;
 
 export const rehearsalLayout = {
   plan: planLayout,
+  findings: finding,
+  end: rehearsalOutcome,
+  singleFaults: {
+    outcomes: {
+      end: rehearsalOutcome,
+    },
+  },
 } as const;
 
 /** The layout of every `--json` output that has none of its own. */
 export const commandOutputLayout = {
   change: false,
   lostDrain: { recordedChanges: temporaryChangeLayout },
+  lastStart: lastStartLayout,
   plan: planLayout,
+  findings: finding,
 } as const;
 
 const eventLayout = {
   change: temporaryChangeLayout,
   plan: planLayout,
+  ...pause,
+  findings: finding,
+  accepted: finding,
 } as const;
 
 type PlainName = keyof typeof storedNames;

@@ -21,7 +21,7 @@ export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus
     outcome: formatRunOutcome(state),
     text: `${capitalizeSentence(formatSuspendedRunsNotice(drain.node))}.`,
     code: 'node.drained',
-    facts: toNotificationFacts(['seen', state.paused?.seen ?? ''], ...listMovedGuestFacts(drain), buildNextStepFact(state, drain)),
+    facts: toNotificationFacts(['seen', state.paused?.evidence ?? ''], ...listMovedGuestFacts(drain), buildNextStepFact(state, drain)),
   };
 }
 
@@ -43,7 +43,7 @@ export function buildDrainReminderNotification(
     text: formatReminderText(node, sinceMs, atMs),
     code: problem?.code ?? 'node.drained',
     facts: toNotificationFacts(
-      ...(problem === undefined ? [] : [['problem', `${problem.what}; ${problem.seen}`] as const]),
+      ...(problem === undefined ? [] : [['problem', `${problem.headline}; ${problem.evidence}`] as const]),
       ...listMovedGuestFacts(drain),
       ...(shutDown === '' ? [] : [['shut down', shutDown] as const]),
       buildNextStepFact(state, drain),
@@ -75,6 +75,6 @@ function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {
 }
 
 function buildNextStepFact(state: RunState, { node }: DrainStatus): NameValuePair {
-  const advice = isPausedForMaintenance(state) ? undefined : state.paused?.next;
+  const advice = isPausedForMaintenance(state) ? undefined : state.paused?.advice;
   return ['next', advice ?? `when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`];
 }

@@ -61,15 +61,15 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         code: event.code,
         ...buildFullAndBriefNotificationFacts(
           [
-            ['seen', event.seen],
-            ['next', event.next],
+            ['seen', event.evidence],
+            ['next', event.advice],
             ...listGuestsDownNotificationFacts(state),
             ...listMachineResultNotificationFacts(state),
             ...listTemporaryChangeNotificationFacts(state),
           ],
           [
-            ['seen', event.seen],
-            ['next', event.next],
+            ['seen', event.evidence],
+            ['next', event.advice],
             ...listGuestsDownNotificationFacts(state),
             ...summarizeMachineResultNotificationFacts(state),
             ...summarizeTemporaryChangeNotificationFacts(state),
@@ -177,13 +177,16 @@ export function buildRunBlockedNotification(
   return {
     ...base,
     severity: 'error',
-    outcome: `not started: ${blockers[0]?.what ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
+    outcome: `not started: ${blockers[0]?.headline ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
     text: 'Nothing was changed. To see all problems, run: proxroll check',
     code: blockers[0]?.check ?? '3',
     facts: toNotificationFacts(
       ...blockers
         .slice(0, 12)
-        .map(({ subject, what, seen, next }): NameValuePair => [subject, [what, seen, next].filter((part) => part !== '').join('; ')]),
+        .map(({ subject, headline, evidence, advice }): NameValuePair => [
+          subject,
+          [headline, evidence, advice].filter((part) => part !== '').join('; '),
+        ]),
     ),
   };
 }
@@ -196,17 +199,17 @@ export function buildStillPausedNotification(
 ): NotificationMessage {
   const drain = getDrainStatus(state);
   if (drain !== undefined) return buildDrainReminderNotification(state, drain, occasion, atMs);
-  const { what = 'unknown reason', seen = '', next = '' } = state.paused ?? {};
+  const { headline = 'unknown reason', evidence = '', advice = '' } = state.paused ?? {};
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'blocked',
     severity: 'error',
     outcome: 'not started: the last run is paused',
-    text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${what}.`,
+    text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${headline}.`,
     code: state.paused?.code ?? '4',
     facts: toNotificationFacts(
-      ['seen', seen],
-      ['next', next],
+      ['seen', evidence],
+      ['next', advice],
       ['or cancel it with', 'proxroll cancel'],
       ...summarizeTemporaryChangeNotificationFacts(state),
     ),
@@ -350,5 +353,8 @@ function listRemainingFacts(texts: readonly string[], { nodesDone }: RunState): 
 }
 
 function listWarningFacts(state: RunState): readonly NameValuePair[] {
-  return state.warnings.map(({ subject, what, next }) => [`warning: ${subject}`, next === '' ? what : `${what}; next: ${next}`]);
+  return state.warnings.map(({ subject, headline, advice }) => [
+    `warning: ${subject}`,
+    advice === '' ? headline : `${headline}; next: ${advice}`,
+  ]);
 }

@@ -44,8 +44,8 @@ export function buildUpcomingRunNotification(
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
     const advice = [
-      blocker.seen,
-      blocker.next,
+      blocker.evidence,
+      blocker.advice,
       ...(isOnlyBlocker ? [] : ['to see the other problems that block the run, use: proxroll check']),
     ]
       .filter((part) => part !== '')
@@ -53,7 +53,7 @@ export function buildUpcomingRunNotification(
     return {
       ...base,
       severity: 'warning',
-      outcome: `will not start on ${when}: ${blocker.what}`,
+      outcome: `will not start on ${when}: ${blocker.headline}`,
       text: '',
       code: blocker.check,
       facts: toNotificationFacts(['blocked by', advice], ...lines),

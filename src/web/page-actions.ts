@@ -1,6 +1,7 @@
 /** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
 import { lastStartSchema } from '../engine/lifecycle/last-start.ts';
+import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -89,7 +90,7 @@ const resourcesSchema = z.strictObject({
 const resultSchema = z.union([
   z.strictObject({ resources: resourcesSchema }),
   z.strictObject({ said: z.string() }),
-  z.strictObject({ refused: z.string(), seen: z.string().optional(), next: z.string() }),
+  z.strictObject({ refused: z.string(), evidence: z.string().optional(), advice: z.string() }),
   z.strictObject({ facts: factsSchema }),
   z.strictObject({ isApprovalNeeded: z.boolean() }),
 ]);
@@ -98,13 +99,13 @@ export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;
 
 export function parseWebUiActionResult(line: string): WebUiActionResult {
   try {
-    const parsed = resultSchema.safeParse(JSON.parse(line));
+    const parsed = resultSchema.safeParse(fromStored(JSON.parse(line), webUiResultLayout));
     if (parsed.success) return parsed.data;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
   return {
     refused: 'the privileged helper service of the web interface did not respond',
-    next: 'check its log: journalctl -u "proxroll-page*"',
+    advice: 'check its log: journalctl -u "proxroll-page*"',
   };
 }

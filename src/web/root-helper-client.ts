@@ -62,7 +62,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
   ): Promise<WebUiActionResult> => {
     if (background !== undefined && background.answeredAtMs === undefined) {
       const what = background.action === 'check' ? 'a check for updates is already running' : 'a run is already being started';
-      return { refused: `${what} (requested by ${background.by})`, next: 'wait for it to finish' };
+      return { refused: `${what} (requested by ${background.by})`, advice: 'wait for it to finish' };
     }
     const current = { action, sinceMs: clock.now(), by: name, isRedacted: getClusterVisibility(permissions) !== 'full' };
     background = current;
@@ -77,7 +77,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
 
   const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {
     if (rehearsal !== undefined && rehearsal.result === undefined)
-      return { refused: 'a rehearsal is already running', next: 'wait for it to finish' };
+      return { refused: 'a rehearsal is already running', advice: 'wait for it to finish' };
     rehearsal = { node };
     void sendAction(request).then((result) => (rehearsal = { node, result }));
     return { said: 'Rehearsal started. The result will appear in a moment' };

@@ -229,7 +229,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 
   function buildActionResponse(viewer: WebUiUser, status: number, result: WebUiActionResult): WebUiResponse {
     const [title = '', ...details] =
-      'refused' in result ? [result.refused, result.seen, result.next] : 'said' in result ? [result.said] : [];
+      'refused' in result ? [result.refused, result.evidence, result.advice] : 'said' in result ? [result.said] : [];
     const content = markup`<h1 id="answer">${title}</h1>
       <p>${details.filter(Boolean).join('; ')}</p>
       <p><a href="/">Back to the overview</a></p>`;
@@ -257,12 +257,16 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (action === undefined || ['facts', 'resources', 'approval-needed'].includes(action.wish))
       return buildActionResponse(viewer, 400, {
         refused: 'the request did not come from a form on this page',
-        next: 'go back, reload the page and try again',
+        advice: 'go back, reload the page and try again',
       });
     const missing = viewer.findMissing(action.wish);
     if (missing.length > 0) {
-      const seen = `missing privileges: ${formatMissingPrivileges(missing)}`;
-      return buildActionResponse(viewer, 403, { refused: `${viewer.name} is not allowed to do that`, seen, next: 'ask an administrator' });
+      const evidence = `missing privileges: ${formatMissingPrivileges(missing)}`;
+      return buildActionResponse(viewer, 403, {
+        refused: `${viewer.name} is not allowed to do that`,
+        evidence,
+        advice: 'ask an administrator',
+      });
     }
     const result = await root.perform({ ticket, from, wish: action }, viewer);
     cachedData = cachedFingerprint = undefined;

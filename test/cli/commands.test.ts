@@ -10,19 +10,28 @@ import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../src/engine/journal/run-state-reducer.ts';
 import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { planLayout, toStored } from '../../src/model/stored-names.ts';
+import { commandOutputLayout, fromStored, planLayout, toStored } from '../../src/model/stored-names.ts';
 import { clusterState } from '../builders.ts';
 import { runFakeCli } from './fake-environment.ts';
+
+const toJsonFinding = ({ headline, evidence, advice, ...rest }: Finding) => ({ ...rest, what: headline, seen: evidence, next: advice });
 
 const blocker: Finding = {
   check: 'quorum',
   severity: 'blocker',
   subject: 'cluster',
-  what: 'no quorum',
-  seen: '1 of 3',
-  next: 'bring pve3 back',
+  headline: 'no quorum',
+  evidence: '1 of 3',
+  advice: 'bring pve3 back',
 };
-const warning: Finding = { check: 'zfs', severity: 'warning', subject: 'pve2', what: 'a pool is full', seen: '91 %', next: 'free space' };
+const warning: Finding = {
+  check: 'zfs',
+  severity: 'warning',
+  subject: 'pve2',
+  headline: 'a pool is full',
+  evidence: '91 %',
+  advice: 'free space',
+};
 
 const paused = toRunState(untilPaused);
 const finished = toRunState(untilFinished);
@@ -85,7 +94,7 @@ for (const [state, runs, exit, reported] of standings)
     const dry = await runFakeCli(['run', '--dry-run'], { actions: { ...ending({ kind: 'blocked', findings: [blocker] }), ...runs } });
     assert.equal(dry.exit, exit);
     const { out } = await runFakeCli(['check', '--json'], { actions: { ...checking(), ...runs } });
-    const { blocked, findings } = JSON.parse(out) as { blocked: boolean; findings: readonly Finding[] };
+    const { blocked, findings } = fromStored(JSON.parse(out), commandOutputLayout) as { blocked: boolean; findings: readonly Finding[] };
     assert.deepEqual([blocked, findings.map(({ check, severity }) => `${check} ${severity}`)], [true, ['lock blocker']]);
   });
 
@@ -121,7 +130,7 @@ test('check exits 3 when something is unknown', async () => {
 
 test('check --json prints the same findings as data', async () => {
   const { exit, out } = await runFakeCli(['check', '--json'], { actions: checking(warning, blocker) });
-  assert.deepEqual(JSON.parse(out), { blocked: true, findings: [blocker, warning] });
+  assert.deepEqual(JSON.parse(out), { blocked: true, findings: [blocker, warning].map(toJsonFinding) });
   assert.equal(exit, 3);
 });
 
@@ -252,7 +261,7 @@ const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: 
     4,
     { wish: 'stop', told: false, phase: 'paused', run: '20261122-0400-3fa9' },
   ],
-  ['run --yes', planning(blocker), 3, { outcome: 'blocked', findings: [blocker] }],
+  ['run --yes', planning(blocker), 3, { outcome: 'blocked', findings: [toJsonFinding(blocker)] }],
   [
     'run --yes',
     { ...planning(), startService: () => Promise.resolve(), followRun: () => Promise.resolve({ kind: 'no-run', log: ['busy'], exit: 5 }) },
@@ -442,7 +451,7 @@ for (const [outcome, exit, service, dry] of outcomes) {
 }
 
 test('the service does not fail on a requested pause, and explains the exit code of any other', async () => {
-  const asked = { code: 'asked', what: 'the run was asked to pause', seen: '', next: 'go on with: proxroll resume' } as const;
+  const asked = { code: 'asked', headline: 'the run was asked to pause', evidence: '', advice: 'go on with: proxroll resume' } as const;
   const reported: string[] = [];
   const ends = (state: RunState) =>
     runFakeCli(['run', '--service'], {

@@ -60,9 +60,9 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
   ],
   [
     new PauseError('drain.refused', {
-      what: 'guest 101 stays on pve1',
-      seen: 'storage local-lvm is not shared',
-      next: 'move its disk, then: proxroll resume',
+      headline: 'guest 101 stays on pve1',
+      evidence: 'storage local-lvm is not shared',
+      advice: 'move its disk, then: proxroll resume',
     }),
     4,
     [
@@ -143,7 +143,7 @@ for (const [error, exit, text] of cases)
 
 test('has a distinct message for each kind of missing response', () => {
   const kinds = ['unreachable', 'host-key', 'login', 'no-answer', 'dry-run'] as const;
-  assert.equal(new Set(kinds.map((kind) => explainError(new ShellError(kind, 'pve2', ['true'], '')).what)).size, kinds.length);
+  assert.equal(new Set(kinds.map((kind) => explainError(new ShellError(kind, 'pve2', ['true'], '')).headline)).size, kinds.length);
 });
 
 test('treats a missing file as a bug only if the user did not name it', () => {

@@ -384,7 +384,7 @@ test('reports a policy that matches no guest, an unknown node and an impossible 
   const seen = clusterState({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
   const findings = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
   assert.deepEqual(
-    findings.map(({ what }) => what),
+    findings.map(({ headline }) => headline),
     [
       'excluded_nodes (/c.yaml:1) names node pve9, which does not exist',
       'guests.by_vmid.999 (/c.yaml:6) names guest 999, which does not exist',
@@ -398,7 +398,7 @@ test('reports conflicting tags with both lines', () => {
   assert.ok('config' in loaded);
   const findings = runPreflightChecks(clusterState({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(
-    findings.find((finding) => finding.check === 'guest-policy')?.seen,
+    findings.find((finding) => finding.check === 'guest-policy')?.evidence,
     'guests.by_tag.web (/c.yaml:3) is migrate and guests.by_tag.db (/c.yaml:4) is shutdown',
   );
 });

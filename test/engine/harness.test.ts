@@ -6,15 +6,15 @@ import { EngineHarness, runInlineScenario } from './harness.ts';
 
 test('times out a hand-written step on the virtual clock', async () => {
   const harness = await EngineHarness.create({ config: { deadlines: { maintenance: 7 } } });
-  const step = await harness.planStep({ probe: () => Promise.resolve({ yes: false, seen: 'it is dark' }) });
+  const step = await harness.planStep({ probe: () => Promise.resolve({ yes: false, evidence: 'it is dark' }) });
   const { code, reason } = await harness.driveToPause(executeStep(step, harness.context));
-  assert.deepEqual([code, reason.seen, Math.round(harness.elapsedMs / 1000)], ['upgrade.deadline', 'it is dark', 420]);
+  assert.deepEqual([code, reason.evidence, Math.round(harness.elapsedMs / 1000)], ['upgrade.deadline', 'it is dark', 420]);
 });
 
 test('lets a new process find that an interrupted step is done', async () => {
   const harness = await EngineHarness.create();
   let isLit = false;
-  const step = await harness.planStep({ probe: () => Promise.resolve(isLit ? { yes: true } : { yes: false, seen: 'it is dark' }) });
+  const step = await harness.planStep({ probe: () => Promise.resolve(isLit ? { yes: true } : { yes: false, evidence: 'it is dark' }) });
   harness.after(20_000, () => harness.stop());
   await assert.rejects(harness.drive(executeStep(step, harness.context)), ProcessStoppedError);
   isLit = true;

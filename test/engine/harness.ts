@@ -167,7 +167,10 @@ export class EngineHarness {
     const handler: MachineStepHandler = {
       run: () => Promise.resolve(),
       probe: () => Promise.resolve({ yes: true }),
-      onTimeout: ({ node }, seen, next = 'check it') => ({ code: 'upgrade.deadline', reason: { what: `${node} timed out`, seen, next } }),
+      onTimeout: ({ node }, evidence, advice = 'check it') => ({
+        code: 'upgrade.deadline',
+        reason: { headline: `${node} timed out`, evidence, advice },
+      }),
       ...methods,
       traits: { deadlineKeys: ['maintenance'], attempts: 'other', awaited: 'the test step', work: 'installing packages', ...traits },
     };

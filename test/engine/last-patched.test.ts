@@ -5,7 +5,7 @@ import { toRunState, untilFinished } from '../report/run-fixtures.ts';
 
 const earlier = { nodes: {}, machines: { wiki: { stage: 'guests', atMs: 1000, patchedAtMs: 1000, failed: false } } };
 const done = { node: 'wiki', stage: 'guests', atMs: 2000, packages: 0, rebooted: false, left: [] };
-const declined = [{ subject: 'wiki', what: 'it declined', next: 'run it by hand', atMs: 1500, isRemainingWork: true }] as const;
+const declined = [{ subject: 'wiki', headline: 'it declined', advice: 'run it by hand', atMs: 1500, isRemainingWork: true }] as const;
 
 const cases = [
   ['only its update command ran', { ranUpdateCommand: true }, [], 1000],

@@ -40,7 +40,7 @@ export interface Script
 type Method = 'remember' | 'dependencies' | 'recheck' | 'verify' | 'run' | 'probe';
 
 export const done = { yes: true } as const;
-export const notYet = { yes: false, seen: 'it is dark' } as const;
+export const notYet = { yes: false, evidence: 'it is dark' } as const;
 export const again = { ...notYet, again: true } as const;
 export const busyBackupServer = [knownValue<MachineDependency>({ kind: 'backup-server', runningTasks: 1 })];
 
@@ -113,7 +113,10 @@ export class ScriptedStep {
       ...(dependencies && { dependencies: (_step, memo) => this.#call('dependencies', dependencies, memo) }),
       run: async (_step, memo) => void (await this.#call('run', run, memo)),
       probe: (_step, memo) => this.#call('probe', probe, memo),
-      onTimeout: ({ node }, seen, next = 'check it') => ({ code: 'upgrade.deadline', reason: { what: `${node} timed out`, seen, next } }),
+      onTimeout: ({ node }, evidence, advice = 'check it') => ({
+        code: 'upgrade.deadline',
+        reason: { headline: `${node} timed out`, evidence, advice },
+      }),
     };
   }
 }

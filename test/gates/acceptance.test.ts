@@ -12,14 +12,21 @@ import {
 import type { AcceptableFindingKind } from '../../src/model/run/acceptance.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 
-const plain: Finding = { check: 'storages', severity: 'blocker', subject: 'pve2', what: 'nfs is gone', seen: '', next: 'mount it' };
+const plain: Finding = {
+  check: 'storages',
+  severity: 'blocker',
+  subject: 'pve2',
+  headline: 'nfs is gone',
+  evidence: '',
+  advice: 'mount it',
+};
 const keyed = (kind: AcceptableFindingKind, ...names: string[]): Finding => ({ ...plain, key: { kind, names } });
 const nfs = keyed('storage', 'nfs');
 
 const ids: readonly (readonly [title: string, finding: Finding, id: string | undefined])[] = [
   ['a finding without a key', plain, undefined],
   ['a blocker with a key', nfs, 'pve2/storage/nfs'],
-  ['the same blocker in other words', { ...nfs, what: 'no nfs', seen: 'timeout' }, 'pve2/storage/nfs'],
+  ['the same blocker in other words', { ...nfs, headline: 'no nfs', evidence: 'timeout' }, 'pve2/storage/nfs'],
   ['the same blocker on another node', { ...nfs, subject: 'pve3' }, 'pve3/storage/nfs'],
   ['an unknown state', { ...nfs, severity: 'unknown' }, undefined],
   ['a warning', { ...nfs, severity: 'warning' }, undefined],
@@ -49,16 +56,16 @@ test('turns only the accepted finding into a warning, and prints the id of the o
   const findings = applyAcceptances([plain, nfs, iscsi], ['pve2/storage/nfs', 'pve3/storage/iscsi'], 'resume');
   assert.deepEqual(findings, [
     plain,
-    { ...nfs, id: 'pve2/storage/nfs', severity: 'warning', next: 'no action needed; accepted for this run' },
+    { ...nfs, id: 'pve2/storage/nfs', severity: 'warning', advice: 'no action needed; accepted for this run' },
     {
       ...iscsi,
       id: 'pve2/storage/iscsi',
-      next: 'mount it; or accept this finding for one run: add --accept pve2/storage/iscsi to proxroll resume',
+      advice: 'mount it; or accept this finding for one run: add --accept pve2/storage/iscsi to proxroll resume',
     },
   ]);
   assert.deepEqual(listAcceptableFindings(findings), [
-    { id: 'pve2/storage/nfs', subject: 'pve2', what: 'nfs is gone' },
-    { id: 'pve2/storage/iscsi', subject: 'pve2', what: 'nfs is gone' },
+    { id: 'pve2/storage/nfs', subject: 'pve2', headline: 'nfs is gone' },
+    { id: 'pve2/storage/iscsi', subject: 'pve2', headline: 'nfs is gone' },
   ]);
 });
 
@@ -70,22 +77,22 @@ test('keeps blocking if an accepted finding has grown or has become unknown', ()
   );
 });
 
-const link: RecoveryProblem = { what: 'eno2 is down', key: { kind: 'interface', names: ['eno2'] } };
-const pool: RecoveryProblem = { what: 'tank is gone', key: { kind: 'zfs-pool', names: ['tank'] } };
-const noQuorum: RecoveryProblem = { what: 'no quorum' };
+const link: RecoveryProblem = { headline: 'eno2 is down', key: { kind: 'interface', names: ['eno2'] } };
+const pool: RecoveryProblem = { headline: 'tank is gone', key: { kind: 'zfs-pool', names: ['tank'] } };
+const noQuorum: RecoveryProblem = { headline: 'no quorum' };
 
 test('offers the remaining recovery problems once one is accepted', () =>
   assert.deepEqual(judgeRecoveryProblems('pve2', [link, pool], ['pve2/interface/eno2', 'pve3/zfs-pool/tank']), {
     open: [pool],
     accepted: [link],
-    acceptable: [{ id: 'pve2/zfs-pool/tank', subject: 'pve2', what: 'tank is gone' }],
+    acceptable: [{ id: 'pve2/zfs-pool/tank', subject: 'pve2', headline: 'tank is gone' }],
   }));
 
 test('offers no recovery problem while another one cannot be accepted', () =>
   assert.deepEqual(judgeRecoveryProblems('pve2', [link, noQuorum], []), { open: [link, noQuorum], accepted: [], acceptable: [] }));
 
-const a = { id: 'pve2/interface/a', subject: 'pve2', what: 'a is down' };
-const b = { id: 'pve2/interface/b', subject: 'pve2', what: 'b is down' };
+const a = { id: 'pve2/interface/a', subject: 'pve2', headline: 'a is down' };
+const b = { id: 'pve2/interface/b', subject: 'pve2', headline: 'b is down' };
 const request: AcceptanceRequest = { trigger: { kind: 'operator' }, reported: [a, b], acceptedIds: [], by: 'root', atMs: 5 };
 const accepting = (...accept: string[]) => ({ trigger: { kind: 'operator', accept } as const });
 const timerWithIds = { kind: 'timer', accept: [a.id] } as const;

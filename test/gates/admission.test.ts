@@ -25,7 +25,14 @@ const approval = { digest, plan };
 const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ removals: ['libold1'] }) })] });
 const withReboot = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
 
-const finding = (check: string, severity: Finding['severity']): Finding => ({ check, severity, subject: '', what: '', seen: '', next: '' });
+const finding = (check: string, severity: Finding['severity']): Finding => ({
+  check,
+  severity,
+  subject: '',
+  headline: '',
+  evidence: '',
+  advice: '',
+});
 const warning = finding('subscription', 'warning');
 const blocker = finding('quorum', 'blocker');
 const backup: Finding = { ...finding('tasks', 'blocker'), passes: true };
@@ -132,15 +139,17 @@ test('says how to approve, and what has changed since an approval', () => {
     check: 'approval',
     severity: 'blocker',
     subject: 'cluster',
-    next: 'review the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
+    advice: 'review the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
   };
   assert.deepEqual(decide({ config: approvedPlans, findings: [warning] }), {
     kind: 'blocked',
-    findings: [warning, { ...refusal, what: 'no plan is approved for the timer', seen: '' }],
+    findings: [warning, { ...refusal, headline: 'no plan is approved for the timer', evidence: '' }],
   });
   assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: otherPackages } }), {
     kind: 'blocked',
-    findings: [{ ...refusal, what: 'the cluster has changed since plan 0123456789ab was approved', seen: 'gone: pve2: removes libold1' }],
+    findings: [
+      { ...refusal, headline: 'the cluster has changed since plan 0123456789ab was approved', evidence: 'gone: pve2: removes libold1' },
+    ],
   });
 });
 

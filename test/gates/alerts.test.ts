@@ -36,9 +36,9 @@ test('only warns about an unreachable Alertmanager if no alerts are waited for',
   assert.deepEqual(judgeAlertmanager({ wait_for: [] }, unknownValue('refused')), {
     severity: 'warning',
     subject: 'cluster',
-    what: 'Alertmanager cannot be queried, so alerts may not be silenced',
-    seen: 'refused',
-    next: 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check',
+    headline: 'Alertmanager cannot be queried, so alerts may not be silenced',
+    evidence: 'refused',
+    advice: 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check',
   });
   assert.equal(judgeAlertmanager({ wait_for: [] }, facts(0)), undefined);
 });
@@ -47,9 +47,10 @@ test('blocks if Alertmanager is unreachable and alerts are waited for', () => {
   assert.deepEqual(judgeAlertmanager(gate, unknownValue('refused')), {
     severity: 'blocker',
     subject: 'cluster',
-    what: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
-    seen: 'refused',
-    next: 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check; or remove alertmanager.wait_for',
+    headline: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
+    evidence: 'refused',
+    advice:
+      'check that Alertmanager is running, and check the alertmanager setting with proxroll config check; or remove alertmanager.wait_for',
   });
 });
 
@@ -57,28 +58,28 @@ test('blocks while alerts fire', () => {
   assert.deepEqual(judgeAlertmanager(gate, facts(0, 'Down')), {
     severity: 'blocker',
     subject: 'cluster',
-    what: 'an alert is firing: Down',
-    seen: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
-    next: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
+    headline: 'an alert is firing: Down',
+    evidence: 'no node is patched while an alert listed in alertmanager.wait_for is firing',
+    advice: 'fix the cause, silence the alert in Alertmanager, or remove it from alertmanager.wait_for',
     passes: true,
   });
-  assert.equal(judgeAlertmanager(gate, facts(900_000, 'Down', 'Full'))?.what, 'alerts are firing: Down and Full');
+  assert.equal(judgeAlertmanager(gate, facts(900_000, 'Down', 'Full'))?.headline, 'alerts are firing: Down and Full');
 });
 
 test('trusts an empty list only three minutes after Alertmanager has started', () => {
   assert.deepEqual(judgeAlertmanager(gate, facts(179_999)), {
     severity: 'blocker',
     subject: 'cluster',
-    what: 'Alertmanager has just started and may not know all firing alerts yet',
-    seen: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
-    next: 'wait until Prometheus has sent its alerts again',
+    headline: 'Alertmanager has just started and may not know all firing alerts yet',
+    evidence: 'Alertmanager started less than 3 min ago, and Prometheus can take that long to resend its alerts',
+    advice: 'wait until Prometheus has sent its alerts again',
     passes: true,
   });
   assert.equal(judgeAlertmanager(gate, facts(180_000)), undefined);
 });
 
 test('blocks only for a firing alert while guests are down, because Alertmanager may be one of them', () => {
-  assert.equal(judgeAlertsDuringOutage(facts(0, 'Down'))?.what, 'an alert is firing: Down');
+  assert.equal(judgeAlertsDuringOutage(facts(0, 'Down'))?.headline, 'an alert is firing: Down');
   assert.equal(judgeAlertsDuringOutage(facts(0)), undefined);
   assert.equal(judgeAlertsDuringOutage(unknownValue('refused')), undefined);
 });

@@ -17,9 +17,9 @@ function assess(facts: Facts, options: Options = {}) {
   return assessBootReadiness({ node: 'pve2', facts: { ...base, ...facts }, pendingPackages: [], willReboot: true, ...options });
 }
 
-const summary = (facts: Facts, options?: Options) => assess(facts, options).map(({ severity, what }) => `${severity}: ${what}`);
-const finding = (check: string, severity: string, what: string, seen: string, fix: string) => [
-  { check, severity, subject: 'pve2', what, seen, next: fix },
+const summary = (facts: Facts, options?: Options) => assess(facts, options).map(({ severity, headline }) => `${severity}: ${headline}`);
+const finding = (check: string, severity: string, headline: string, evidence: string, fix: string) => [
+  { check, severity, subject: 'pve2', headline, evidence, advice: fix },
 ];
 
 const build = (kernel: string, more: Partial<DkmsBuild> = {}): DkmsBuild => ({
@@ -174,18 +174,18 @@ test('warns before the upgrade that the run will pause', () => {
 
 test('advises cancelling a trial before pinning the running kernel', () => {
   const [found] = assess({ dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) }, { nextKernel: next });
-  assert.match(found?.next ?? '', /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve;/);
+  assert.match(found?.advice ?? '', /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve;/);
 });
 
 test('announces no pause for a module that is not loaded', () => {
   const [found] = assess({ dkms: dkms({ loaded: [] }), kernel: notUpgraded }, { nextKernel: next });
-  assert.equal(found?.seen, 'r8168 is not loaded now, and proxmox-headers-6.17.4-2-pve is not installed');
+  assert.equal(found?.evidence, 'r8168 is not loaded now, and proxmox-headers-6.17.4-2-pve is not installed');
 });
 
 test('advises no pin if the running kernel itself has lost the module, and knows the header packages of Debian', () => {
   const kernel = knownValue({ running: '6.1.0-18-amd64', expected: '6.1.0-18-amd64', pinned: false, installed: ['6.1.0-18-amd64'] });
   assert.equal(
-    assess({ kernel, dkms: dkms({ builds: [added('r8168')] }) })[0]?.next,
+    assess({ kernel, dkms: dkms({ builds: [added('r8168')] }) })[0]?.advice,
     'on pve2: apt install linux-headers-6.1.0-18-amd64 && dkms install --force r8168/1 -k 6.1.0-18-amd64 && update-initramfs -u -k 6.1.0-18-amd64; or, if the module is not needed: dkms remove r8168/1 --all',
   );
 });

@@ -44,7 +44,7 @@ const judge = (facts: Partial<PresentCephFacts>, request: Request = {}) =>
     ...request,
   });
 const summarise = (facts: Partial<PresentCephFacts>, request?: Request) =>
-  judge(facts, request).map(({ severity, passes, seen }) => `${severity}${passes === true ? ', passes' : ''}: ${seen}`);
+  judge(facts, request).map(({ severity, passes, evidence }) => `${severity}${passes === true ? ', passes' : ''}: ${evidence}`);
 const warning = (...checks: readonly string[]) => ({ health: 'HEALTH_WARN', checks });
 const error = (...checks: readonly string[]) => ({ health: 'HEALTH_ERR', checks, errors: checks });
 const accept = (...acceptedCodes: readonly string[]) => ({ acceptedCodes });
@@ -276,10 +276,10 @@ const messages: readonly (readonly [Partial<PresentCephFacts>, Request, what: st
   ],
   [{}, { tasks: [task] }, 'a task on pve3 is restarting or stopping Ceph daemons', 'wait for the task to finish'],
 ];
-for (const [index, [facts, request, what, next]] of messages.entries())
-  test(`words finding ${index + 1}: ${what}`, () => {
+for (const [index, [facts, request, headline, advice]] of messages.entries())
+  test(`words finding ${index + 1}: ${headline}`, () => {
     const last = judge(facts, request).at(-1);
-    assert.deepEqual([last?.subject, last?.what, last?.next], ['cluster', what, next]);
+    assert.deepEqual([last?.subject, last?.headline, last?.advice], ['cluster', headline, advice]);
   });
 
 test('refuses to continue a release upgrade, and explains the procedure', () =>
@@ -287,9 +287,10 @@ test('refuses to continue a release upgrade, and explains the procedure', () =>
     {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'an upgrade to a new Ceph release is unfinished',
-      seen: 'the cluster is at reef, but a restart would start a newer release on pve2',
-      next: 'finish the upgrade manually, in this order: set noout; install the packages on all nodes; restart all monitors until ceph mon dump shows the new min_mon_release; restart the managers, then the OSDs host by host, then the metadata servers with max_mds set to 1; run ceph osd require-osd-release, which cannot be undone; unset noout',
+      headline: 'an upgrade to a new Ceph release is unfinished',
+      evidence: 'the cluster is at reef, but a restart would start a newer release on pve2',
+      advice:
+        'finish the upgrade manually, in this order: set noout; install the packages on all nodes; restart all monitors until ceph mon dump shows the new min_mon_release; restart the managers, then the OSDs host by host, then the metadata servers with max_mds set to 1; run ceph osd require-osd-release, which cannot be undone; unset noout',
     },
   ]));
 
@@ -298,9 +299,9 @@ test('notes an external Ceph that cannot be queried', () =>
     {
       severity: 'info',
       subject: 'cluster',
-      what: 'the health of the external Ceph in /etc/pve/ceph.conf is not checked',
-      seen: 'no node is set up to run Ceph daemons, and querying the Ceph status failed: permission denied',
-      next: '',
+      headline: 'the health of the external Ceph in /etc/pve/ceph.conf is not checked',
+      evidence: 'no node is set up to run Ceph daemons, and querying the Ceph status failed: permission denied',
+      advice: '',
     },
   ]));
 

@@ -68,7 +68,7 @@ const problems: Readonly<Record<string, readonly [Partial<PresentCephFacts>, ...
 for (const [what, [facts, ...expected]] of Object.entries(problems))
   test(`judges ${what}`, () =>
     assert.deepEqual(
-      list(facts).map((problem) => problem.what),
+      list(facts).map((problem) => problem.headline),
       expected,
     ));
 
@@ -96,7 +96,7 @@ test('gives the evidence, the advice and the endangered work', () => {
     ...list(cephFs([], ['pve2 active']), ['ct 110 (files)']),
   ];
   assert.deepEqual(
-    all.map(({ seen, next, endangers }) => [seen, next, ...endangers]),
+    all.map(({ evidence, advice, endangers }) => [evidence, advice, ...endangers]),
     [
       ['pool vms (size 2, min_size 2)', poolAdvice, 'stop-osds'],
       ['"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean', poolAdvice, 'stop-osds'],

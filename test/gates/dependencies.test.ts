@@ -119,7 +119,7 @@ test('recognises the quorum device by its address or its VMID', () => {
   const withDevice = (qdevice: QdeviceFacts): { membership: ClusterMembership } => ({
     membership: { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], qdevice)) },
   });
-  const device = { kind: 'configured', votes: 1, trusted: true, seen: '', host: '192.0.2.9' } as const;
+  const device = { kind: 'configured', votes: 1, trusted: true, evidence: '', host: '192.0.2.9' } as const;
   const machine = { addresses: ['192.0.2.8', '192.0.2.9'] };
   assert.equal(providesQuorumVote(machine, withDevice(device)), true);
   assert.equal(providesQuorumVote({ addresses: ['192.0.2.8'] }, withDevice(device)), false);

@@ -96,23 +96,23 @@ const programs: readonly (readonly [folder: string, file: string, what?: string,
   ],
   ['drwxrwxrwt root', '-rwxr-xr-x root', '/opt, which leads to /opt/a, is writable by users other than root', move],
 ];
-for (const [folder, file, what, fix] of programs)
-  test(`${what === undefined ? 'trusts' : 'refuses'} a program with ${file} in a folder with ${folder}`, () => {
+for (const [folder, file, headline, fix] of programs)
+  test(`${headline === undefined ? 'trusts' : 'refuses'} a program with ${file} in a folder with ${folder}`, () => {
     const components = Object.entries({ '/': 'drwxr-xr-x root', '/opt': folder, '/opt/a': file }).map(([path, text]) => {
       const [mode = '', owner = ''] = text.split(' ');
       return { path, mode, owner };
     });
-    assert.deepEqual(findHookProgramProblem('/opt/a', { components }), what === undefined ? undefined : { what, fix });
+    assert.deepEqual(findHookProgramProblem('/opt/a', { components }), headline === undefined ? undefined : { headline, fix });
   });
 
 test('refuses a program whose path cannot be followed', () => {
   const fix = 'create it, or correct the path in the configuration';
   const components = [{ path: '/opt', mode: '-rwxr-xr-x', owner: 'root' }];
   assert.deepEqual(findHookProgramProblem('/opt/a', { components, error: 'Not a directory' }), {
-    what: '/opt/a cannot be found (Not a directory)',
+    headline: '/opt/a cannot be found (Not a directory)',
     fix,
   });
-  assert.deepEqual(findHookProgramProblem('/opt/a', { components: [] }), { what: '/opt/a cannot be found (no such path)', fix });
+  assert.deepEqual(findHookProgramProblem('/opt/a', { components: [] }), { headline: '/opt/a cannot be found (no such path)', fix });
 });
 
 const failedEnd = { result: { kind: 'exited', exitCode: 1 }, output: [], leftovers: [], atMs: 0 } as const;

@@ -9,7 +9,7 @@ const spare: OfflineNodeFacts = {
   configuredNodeVotes: 4,
   quorum: { expectedVotes: 4, qdevice: { kind: 'none' } },
 };
-const qdevice = { kind: 'configured', votes: 1, trusted: true, seen: '' } as const;
+const qdevice = { kind: 'configured', votes: 1, trusted: true, evidence: '' } as const;
 
 const cases: readonly (readonly [title: string, differs: Partial<OfflineNodeFacts>, verdict: OfflineNodeVerdict])[] = [
   ['tolerates an excluded node that is off', {}, 'tolerated'],

@@ -122,7 +122,7 @@ test('shows only the refused changes in a pause', () => {
 test('an acceptance admits the changes that were shown, and no others', () => {
   const id = getPauseId(node(), rebooting);
   assert.match(id, /^plan\/[0-9a-f]{12}$/);
-  const run = { ...bound, accepted: [{ id, subject: 'plan', what: '', atMs: 0 }] };
+  const run = { ...bound, accepted: [{ id, subject: 'plan', headline: '', atMs: 0 }] };
   assert.deepEqual(decide(node(), rebooting, { run }), {
     kind: 'admit',
     widenings: [{ kind: 'scope', subject: 'pve2', what: 'is rebooted' }],

@@ -21,17 +21,17 @@ function decideWithPermissions(changes: Partial<PathPermissions>) {
 
 test('refuses while the Debian package is installed', () => {
   assert.deepEqual(decide({ isDebianPackageInstalled: true, program: at('/root/p') }), {
-    what: 'the Debian package of proxroll is installed, and it already provides the service',
-    seen: '',
-    next: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
+    headline: 'the Debian package of proxroll is installed, and it already provides the service',
+    evidence: '',
+    advice: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
   });
 });
 
 test('refuses without systemd', () => {
   assert.deepEqual(decide({ isSystemdRunning: false }), {
-    what: 'systemd is not running on this machine',
-    seen: '',
-    next: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
+    headline: 'systemd is not running on this machine',
+    evidence: '',
+    advice: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
   });
 });
 
@@ -48,23 +48,23 @@ const badPaths: readonly (readonly [path: string, what: string])[] = [
     (character) => [`/opt/a${character}b`, 'the path of proxroll contains a space or another special character'] as const,
   ),
 ];
-for (const [path, what] of badPaths)
+for (const [path, headline] of badPaths)
   test(`refuses a program at ${JSON.stringify(path)}`, () =>
-    assert.deepEqual(decide({ program: at(path) }), { what, seen: path, next: reinstall }));
+    assert.deepEqual(decide({ program: at(path) }), { headline, evidence: path, advice: reinstall }));
 
 test("refuses a Node.js from nvm, and names the command that uses Debian's", () => {
   assert.deepEqual(decide({ nodeJs: at('/root/.nvm/versions/node/v22.1.0/bin/node') }), {
-    what: 'Node.js is installed under /root, which the sandboxed services cannot use',
-    seen: '/root/.nvm/versions/node/v22.1.0/bin/node',
-    next: "install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node /opt/p/proxroll.mjs service install",
+    headline: 'Node.js is installed under /root, which the sandboxed services cannot use',
+    evidence: '/root/.nvm/versions/node/v22.1.0/bin/node',
+    advice: "install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node /opt/p/proxroll.mjs service install",
   });
 });
 
 test('refuses an incomplete copy', () => {
   assert.deepEqual(decide({ program: { ...at(programPath), missingFiles: ['/opt/p/page.mjs'] } }), {
-    what: 'this copy of proxroll is incomplete',
-    seen: '/opt/p/page.mjs does not exist',
-    next: reinstall,
+    headline: 'this copy of proxroll is incomplete',
+    evidence: '/opt/p/page.mjs does not exist',
+    advice: reinstall,
   });
 });
 
@@ -73,20 +73,20 @@ const writable: readonly (readonly [Partial<PathPermissions>, seen: string])[] =
   [{ mode: 0o757 }, '/opt/p has owner 0, group 0 and mode 757'],
   [{ gid: 50, mode: 0o2775 }, '/opt/p has owner 0, group 50 and mode 2775'],
 ];
-for (const [permissions, seen] of writable)
-  test(`refuses code that another user can change: ${seen}`, () => {
+for (const [permissions, evidence] of writable)
+  test(`refuses code that another user can change: ${evidence}`, () => {
     assert.deepEqual(decideWithPermissions(permissions), {
-      what: 'a user other than root could modify proxroll, which the service executes as root',
-      seen,
-      next: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
+      headline: 'a user other than root could modify proxroll, which the service executes as root',
+      evidence,
+      advice: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
     });
   });
 
 test('refuses a folder that a strict umask has closed to the web UI', () => {
   assert.deepEqual(decideWithPermissions({ mode: 0o750 }), {
-    what: 'the unprivileged user of the web UI could not read proxroll',
-    seen: '/opt/p has owner 0, group 0 and mode 750',
-    next: 'run: chmod -R o+rX /opt/p if that path holds nothing private, and repeat the command',
+    headline: 'the unprivileged user of the web UI could not read proxroll',
+    evidence: '/opt/p has owner 0, group 0 and mode 750',
+    advice: 'run: chmod -R o+rX /opt/p if that path holds nothing private, and repeat the command',
   });
 });
 

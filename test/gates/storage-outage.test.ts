@@ -86,7 +86,7 @@ test('follows a consumer that is shut down to its own consumers, and no other', 
 });
 
 test('the quorum device on another node is never taken down with the storage', () => {
-  const device = { kind: 'configured', votes: 1, trusted: true, seen: '', guest: 101 } as const;
+  const device = { kind: 'configured', votes: 1, trusted: true, evidence: '', guest: 101 } as const;
   const membership = { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], device)) } as const;
   const fateOn = (node: string) =>
     summarize({ ...cluster([consumer(101, node), nas()]), membership }, { 110: 'shutdown', 101: 'shutdown' })[0]?.fates;

@@ -14,8 +14,8 @@ const unchanged: MaintainedNodeFacts = {
 };
 const version = knownValue('pve-manager/9.1.2');
 const notRebooted = {
-  what: 'pve2 has not rebooted into its new release, so it stays drained',
-  next: 'reboot pve2; then: proxroll undrain pve2',
+  headline: 'pve2 has not rebooted into its new release, so it stays drained',
+  advice: 'reboot pve2; then: proxroll undrain pve2',
 };
 
 const cases: readonly (readonly [title: string, facts: Partial<MaintainedNodeFacts>, expected: PauseReason | undefined])[] = [
@@ -23,46 +23,46 @@ const cases: readonly (readonly [title: string, facts: Partial<MaintainedNodeFac
   ['allows a minor upgrade without a reboot', { version: knownValue('pve-manager/8.4.21'), rebootReasons: ['a new kernel'] }, undefined],
   ['allows a new release after a reboot', { version, hasRebooted: true }, undefined],
   ['allows any release if the earlier one is unknown', { version, versionBefore: undefined }, undefined],
-  ['refuses a new release without a reboot', { version }, { ...notRebooted, seen: 'Proxmox VE was upgraded from 8.4.14 to 9.1.2' }],
+  ['refuses a new release without a reboot', { version }, { ...notRebooted, evidence: 'Proxmox VE was upgraded from 8.4.14 to 9.1.2' }],
   [
     'refuses a new release that was installed after the last reboot',
     { version, hasRebooted: true, rebootReasons: ['a new kernel'] },
-    { ...notRebooted, seen: 'Proxmox VE was upgraded from 8.4.14 to 9.1.2; a new kernel' },
+    { ...notRebooted, evidence: 'Proxmox VE was upgraded from 8.4.14 to 9.1.2; a new kernel' },
   ],
   [
     'refuses half-installed packages',
     { unfinishedPackages: knownValue({ names: ['libc6', 'perl'], isDpkgRunning: false, repair: 'dpkg --configure -a' }) },
     {
-      what: 'pve2 has half-installed packages, so it stays drained',
-      seen: 'not fully installed: libc6, perl',
-      next: 'on pve2: dpkg --configure -a; then: proxroll undrain pve2',
+      headline: 'pve2 has half-installed packages, so it stays drained',
+      evidence: 'not fully installed: libc6, perl',
+      advice: 'on pve2: dpkg --configure -a; then: proxroll undrain pve2',
     },
   ],
   [
     'refuses a node on which dpkg is still running',
     { unfinishedPackages: knownValue({ names: [], isDpkgRunning: true, repair: 'dpkg --configure -a' }) },
     {
-      what: 'pve2 is still installing packages, so it stays drained',
-      seen: 'not fully installed: unnamed packages',
-      next: 'wait until the installation has finished; then: proxroll undrain pve2',
+      headline: 'pve2 is still installing packages, so it stays drained',
+      evidence: 'not fully installed: unnamed packages',
+      advice: 'wait until the installation has finished; then: proxroll undrain pve2',
     },
   ],
   [
     'refuses a node whose packages cannot be read',
     { unfinishedPackages: unknownValue('timeout') },
     {
-      what: 'the state of the packages on pve2 is unknown, so it stays drained',
-      seen: 'timeout',
-      next: 'on pve2: dpkg --audit; then: proxroll undrain pve2',
+      headline: 'the state of the packages on pve2 is unknown, so it stays drained',
+      evidence: 'timeout',
+      advice: 'on pve2: dpkg --audit; then: proxroll undrain pve2',
     },
   ],
   [
     'refuses a node whose version cannot be read',
     { version: unknownValue('timeout') },
     {
-      what: 'the version of Proxmox VE on pve2 is unknown, so it stays drained',
-      seen: 'timeout',
-      next: 'on pve2: pveversion; then: proxroll undrain pve2',
+      headline: 'the version of Proxmox VE on pve2 is unknown, so it stays drained',
+      evidence: 'timeout',
+      advice: 'on pve2: pveversion; then: proxroll undrain pve2',
     },
   ],
 ];
@@ -71,10 +71,10 @@ for (const [title, facts, expected] of cases)
   test(title, () => assert.deepEqual(findUnfinishedMaintenance('pve2', { ...unchanged, ...facts }), expected));
 
 const problems: readonly RecoveryProblem[] = [
-  { what: 'no tank', key: { kind: 'storage', names: ['tank'] } },
-  { what: 'no vmbr1', key: { kind: 'interface', names: ['vmbr1'] } },
-  { what: 'no pool', key: { kind: 'zfs-pool', names: ['tank'] } },
-  { what: 'no quorum' },
+  { headline: 'no tank', key: { kind: 'storage', names: ['tank'] } },
+  { headline: 'no vmbr1', key: { kind: 'interface', names: ['vmbr1'] } },
+  { headline: 'no pool', key: { kind: 'zfs-pool', names: ['tank'] } },
+  { headline: 'no quorum' },
 ];
 
 test('keeps differences acceptable that no returning guest depends on', () => {
@@ -89,9 +89,9 @@ test('makes a storage or bridge unacceptable if a returning guest needs it or ma
     { title: 'vm 103', needs: 'unknown' as const },
   ];
   assert.deepEqual(protectReturningGuests(problems, guests), [
-    { what: 'no tank (needed by vm 101, vm 103)' },
-    { what: 'no vmbr1 (needed by vm 102, vm 103)' },
-    { what: 'no pool', key: { kind: 'zfs-pool', names: ['tank'] } },
-    { what: 'no quorum' },
+    { headline: 'no tank (needed by vm 101, vm 103)' },
+    { headline: 'no vmbr1 (needed by vm 102, vm 103)' },
+    { headline: 'no pool', key: { kind: 'zfs-pool', names: ['tank'] } },
+    { headline: 'no quorum' },
   ]);
 });

@@ -41,8 +41,8 @@ test('logs the message of an error and its causes, without a stack', () => {
 
 test('foreign text stays in its line and cannot move the cursor', () => {
   const { log: one, lines } = log();
-  one.warn({ seen: 'a\n<0>b' }, 'first\r\n<0>second \u001b[2J');
-  assert.deepEqual(lines, ['<4>first / <0>second \\u001b[2J (seen="a\\n<0>b")\n']);
+  one.warn({ evidence: 'a\n<0>b' }, 'first\r\n<0>second \u001b[2J');
+  assert.deepEqual(lines, ['<4>first / <0>second \\u001b[2J (evidence="a\\n<0>b")\n']);
 });
 
 test('outside the journal a line begins with time and level instead', () => {

@@ -205,11 +205,11 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   ],
   warned: [
     [
-      { type: 'warned', subject: 'pve2', what: 'postfix has failed', next: 'journalctl -u postfix' },
+      { type: 'warned', subject: 'pve2', headline: 'postfix has failed', advice: 'journalctl -u postfix' },
       'warning',
       'pve2: postfix has failed; next: journalctl -u postfix',
     ],
-    [{ type: 'warned', subject: 'pve2', what: 'postfix has failed', next: '' }, 'warning', 'pve2: postfix has failed'],
+    [{ type: 'warned', subject: 'pve2', headline: 'postfix has failed', advice: '' }, 'warning', 'pve2: postfix has failed'],
   ],
   'run.paused': [
     [
@@ -217,15 +217,15 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
         type: 'run.paused',
         step: 'pve/pve2/rejoin',
         code: 'rejoin.deadline',
-        what: 'pve2 has not rejoined the cluster',
-        seen: '2 of 3 members\nafter 20 min',
-        next: 'look at its console, then: proxroll resume',
+        headline: 'pve2 has not rejoined the cluster',
+        evidence: '2 of 3 members\nafter 20 min',
+        advice: 'look at its console, then: proxroll resume',
       },
       'err',
       'run paused at pve/pve2/rejoin [rejoin.deadline]: pve2 has not rejoined the cluster; seen: 2 of 3 members after 20 min; next: look at its console, then: proxroll resume',
     ],
     [
-      { type: 'run.paused', code: 'asked', what: 'the run was asked to stop', seen: 'SIGTERM', next: 'proxroll resume' },
+      { type: 'run.paused', code: 'asked', headline: 'the run was asked to stop', evidence: 'SIGTERM', advice: 'proxroll resume' },
       'err',
       'run paused [asked]: the run was asked to stop; seen: SIGTERM; next: proxroll resume',
     ],
@@ -278,7 +278,7 @@ for (const [level, what, event] of ends)
   });
 
 test('keeps external text from breaking the line or moving the cursor', () => {
-  const { text } = formatRunEvent({ type: 'warned', subject: 'pve2', what: 'hold: \u001b[2Jgone\r\n<3>forged', next: '' }, state);
+  const { text } = formatRunEvent({ type: 'warned', subject: 'pve2', headline: 'hold: \u001b[2Jgone\r\n<3>forged', advice: '' }, state);
   assert.equal(text, 'pve2: hold:  [2Jgone <3>forged');
 });
 

@@ -38,7 +38,14 @@ const cases: readonly (readonly [event: RunEvent, ordinary: string, debug: strin
     'pve/pve2/upgrade: found already done',
   ],
   [
-    { type: 'run.paused', step: 'pve/pve2/reboot', code: 'reboot.deadline', what: 'pve2 is down', seen: 'no answer', next: 'start it' },
+    {
+      type: 'run.paused',
+      step: 'pve/pve2/reboot',
+      code: 'reboot.deadline',
+      headline: 'pve2 is down',
+      evidence: 'no answer',
+      advice: 'start it',
+    },
     'run paused at pve2 [reboot.deadline]: pve2 is down; seen: no answer; next: start it',
     'run paused at pve/pve2/reboot [reboot.deadline]: pve2 is down; seen: no answer; next: start it',
   ],

@@ -48,6 +48,7 @@ test('writes every event of every release back as it was read', () => {
     const translated = fromStoredEvent(event);
     assert.doesNotMatch(JSON.stringify(translated), /"(loan|sake|doors|told)":|"type":"loan/);
     assert.doesNotMatch(JSON.stringify(translated), /"(tracks|way)":/);
+    assert.doesNotMatch(JSON.stringify(translated), /"(seen|next)":/);
     assert.equal(JSON.stringify(toStoredEvent(translated)), JSON.stringify(event));
   }
 });

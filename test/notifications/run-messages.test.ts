@@ -131,10 +131,13 @@ test('fits hundreds of guests into phone and chat messages, and names each in th
 });
 
 test('notifies again when a postponed reboot goes ahead', () => {
-  const held: TimedEvent = [201, { type: 'run.paused', code: 'check.blocked', step: 'pve/pve2/reboot', what: 'held', seen: '', next: '' }];
+  const held: TimedEvent = [
+    201,
+    { type: 'run.paused', code: 'check.blocked', step: 'pve/pve2/reboot', headline: 'held', evidence: '', advice: '' },
+  ];
   const late: TimedEvent = [
     201,
-    { type: 'run.paused', code: 'reboot.deadline', step: 'pve/pve2/reboot', what: 'not back', seen: '', next: '' },
+    { type: 'run.paused', code: 'reboot.deadline', step: 'pve/pve2/reboot', headline: 'not back', evidence: '', advice: '' },
   ];
   const resumed: TimedEvent = [900, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' }];
   assert.deepEqual(
@@ -207,10 +210,10 @@ test('notifies only at the end when the plan is empty', () => {
 });
 
 test('lists every reason that blocks a run', () => {
-  const finding = { check: 'quorum', subject: 'cluster', what: 'no quorum', seen: '1 of 3', next: 'bring pve3 back' } as const;
+  const finding = { check: 'quorum', subject: 'cluster', headline: 'no quorum', evidence: '1 of 3', advice: 'bring pve3 back' } as const;
   const message = buildRunBlockedNotification({ cluster: 'homelab', host: 'pve1' }, 0, [
     { ...finding, severity: 'blocker' },
-    { ...finding, severity: 'warning', what: 'not this one' },
+    { ...finding, severity: 'warning', headline: 'not this one' },
   ]);
   assert.equal(formatNotificationSubject(message), 'not started: no quorum (homelab)');
   assert.match(formatPlainTextBody(message), /cluster: no quorum; 1 of 3; bring pve3 back/);

@@ -39,7 +39,7 @@ test('lists machines in order and names the excluded ones', () => {
 
 test('by default notifies root once, even with blockers, and sends no urgent alert', () => {
   const receivers = Object.values(configSchema.parse({}).receivers);
-  const blocker = { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'no quorum', seen: '', next: 'x' } as const;
+  const blocker = { check: 'quorum', severity: 'blocker', subject: 'cluster', headline: 'no quorum', evidence: '', advice: 'x' } as const;
   for (const one of [message([]), message([], [blocker])]) {
     assert.equal(receivers.filter((receiver) => receiverAcceptsMessage(receiver, one)).length, 1);
     assert.equal(isSilentNotification(one), true);

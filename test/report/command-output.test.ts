@@ -32,30 +32,30 @@ function lines(text: string): string {
 }
 
 const findings: readonly Finding[] = [
-  { check: 'ceph', severity: 'info', subject: 'cluster', what: 'there is no Ceph here', seen: '', next: '' },
+  { check: 'ceph', severity: 'info', subject: 'cluster', headline: 'there is no Ceph here', evidence: '', advice: '' },
   {
     check: 'root-space',
     severity: 'warning',
     subject: 'pve2',
-    what: 'the root file system is nearly full',
-    seen: '88 % used, the limit is 90 %',
-    next: 'apt-get autoremove on pve2',
+    headline: 'the root file system is nearly full',
+    evidence: '88 % used, the limit is 90 %',
+    advice: 'apt-get autoremove on pve2',
   },
   {
     check: 'quorum',
     severity: 'blocker',
     subject: 'cluster',
-    what: 'no node may leave without the quorum being lost',
-    seen: '2 of 3 expected votes are present and 2 are needed, so that nothing at all can be spared',
-    next: 'bring pve3 back',
+    headline: 'no node may leave without the quorum being lost',
+    evidence: '2 of 3 expected votes are present and 2 are needed, so that nothing at all can be spared',
+    advice: 'bring pve3 back',
   },
   {
     check: 'zfs',
     severity: 'unknown',
     subject: 'pve3',
-    what: 'the health of its pools is unknown',
-    seen: 'no route to host',
-    next: 'look at pve3',
+    headline: 'the health of its pools is unknown',
+    evidence: 'no route to host',
+    advice: 'look at pve3',
   },
 ];
 
@@ -88,17 +88,17 @@ test('merges a finding shared by several nodes only when nothing else differs', 
     check: 'reboot-due',
     severity: 'info',
     subject: node,
-    what: `a reboot of ${node} is due`,
-    seen: `kernel ${kernel} is installed`,
-    next: '',
+    headline: `a reboot of ${node} is due`,
+    evidence: `kernel ${kernel} is installed`,
+    advice: '',
   });
   const pool = (node: string): Finding => ({
     check: 'zfs',
     severity: 'blocker',
     subject: node,
-    what: `a pool of ${node} is ill`,
-    seen: '',
-    next: `look at ${node}`,
+    headline: `a pool of ${node} is ill`,
+    evidence: '',
+    advice: `look at ${node}`,
   });
   assert.equal(
     formatFindings([due('pve1'), pool('pve1'), due('pve10'), due('pve2', '6.17.9-1-pve'), pool('pve2'), due('pve3')], plain),

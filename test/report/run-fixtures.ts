@@ -129,9 +129,9 @@ export const untilPaused: readonly TimedEvent[] = [
       type: 'run.paused',
       step: 'pve/pve2/rejoin',
       code: 'rejoin.deadline',
-      what: 'pve2 has not rejoined the cluster',
-      seen: '2 of 3 members present after 20 min',
-      next: 'look at the console of pve2, then: proxroll resume',
+      headline: 'pve2 has not rejoined the cluster',
+      evidence: '2 of 3 members present after 20 min',
+      advice: 'look at the console of pve2, then: proxroll resume',
     },
   ],
 ];
@@ -148,7 +148,10 @@ export const untilFinished: readonly TimedEvent[] = [
     { type: 'change.reverted', change: { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (db)', home: 'pve2', to: 'pve3' } },
   ],
   [400, { type: 'node.done', node: 'pve2', packages: 2, rebooted: true, left: [] }],
-  [401, { type: 'warned', subject: 'pve1', what: 'postfix.service has failed since the upgrade', next: 'journalctl -u postfix on pve1' }],
+  [
+    401,
+    { type: 'warned', subject: 'pve1', headline: 'postfix.service has failed since the upgrade', advice: 'journalctl -u postfix on pve1' },
+  ],
   [
     402,
     {

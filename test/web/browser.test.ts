@@ -118,8 +118,22 @@ test('every view is accessible on a phone in dark mode and on a desktop', { skip
     await judge('/runs');
     await judge('/machines/guest/102');
     await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() - 48 * 3_600_000 }, [
-      { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
-      { check: 'root-space', severity: 'warning', subject: 'pve2', what: 'its disk is nearly full', seen: '88 %', next: 'apt-get clean' },
+      {
+        check: 'quorum',
+        severity: 'blocker',
+        subject: 'cluster',
+        headline: 'one vote is missing',
+        evidence: '2 of 3',
+        advice: 'bring pve3 back',
+      },
+      {
+        check: 'root-space',
+        severity: 'warning',
+        subject: 'pve2',
+        headline: 'its disk is nearly full',
+        evidence: '88 %',
+        advice: 'apt-get clean',
+      },
     ]);
     await judge('/plan');
     await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []);

@@ -48,7 +48,7 @@ const haDrained: readonly RunEvent[] = [
   ...start('drain'),
   { ...done, step: 'pve/pve2/drain', managed: [{ vmid: 102, kind: 'qemu', title: 'vm 102 (mail)', on: 'pve1' }] },
 ];
-const gatePause: RunEvent = { type: 'run.paused', step: 'pve/pve2/reboot', code: 'reboot.unsafe', what: '', seen: '', next: '' };
+const gatePause: RunEvent = { type: 'run.paused', step: 'pve/pve2/reboot', code: 'reboot.unsafe', headline: '', evidence: '', advice: '' };
 
 const cases: readonly (readonly [title: string, events: readonly RunEvent[], vmid: number, expected: string])[] = [
   ['an untouched guest', [], 101, 'pve2 running'],

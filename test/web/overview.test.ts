@@ -175,14 +175,14 @@ test('shows that a run is starting, and then that the service ended without one'
 });
 
 test('shows a start that the root helper refused', async (context) => {
-  const page = await open(context, { answer: () => ({ refused: 'the plan has changed', next: 'review the new plan' }) });
+  const page = await open(context, { answer: () => ({ refused: 'the plan has changed', advice: 'review the new plan' }) });
   await page.press({ wish: 'start', plan: await page.savePlan() });
   assert.match(await page.getText(), /The plan has changed Review the new plan Requested by root@pam/);
 });
 
 test('shows a scheduled run that was refused', async (context) => {
   const findings = [
-    { check: 'quorum', severity: 'blocker' as const, subject: 'pve3', what: 'it is offline', seen: '2 of 3', next: 'start it' },
+    { check: 'quorum', severity: 'blocker' as const, subject: 'pve3', headline: 'it is offline', evidence: '2 of 3', advice: 'start it' },
   ];
   const page = await open(context, { root: { holds: [], lastStart: { state: 'refused', trigger: 'timer', atMs: at(86_400), findings } } });
   assert.match(await page.getText(), /The scheduled run on 2026-11-23 04:00 did not start pve3: it is offline 2 of 3; start it/);

@@ -19,7 +19,7 @@ test('shows a running check to a second user, and its result to both', async () 
   assert.match(JSON.stringify(await first), /Checking for updates/);
   assert.equal(root.request?.by, 'anna@pam');
   assert.match(JSON.stringify(await root.perform(checkRequest, bob)), /already running \(requested by anna@pam\)/);
-  const failed = { refused: 'pve2 does not answer', next: 'look at its console' };
+  const failed = { refused: 'pve2 does not answer', advice: 'look at its console' };
   ends[0]?.(failed);
   await clock.pass(1);
   assert.deepEqual(root.request?.refusal, failed);

@@ -91,7 +91,7 @@ test('rejects a plan that changed after it was shown, and explains what to do', 
       assert.equal(status, 409);
       assert.match(getPageText(body), /the cluster is not as it was look at the plan again/);
     },
-    { answer: () => ({ refused: 'the cluster is not as it was', next: 'look at the plan again' }) },
+    { answer: () => ({ refused: 'the cluster is not as it was', advice: 'look at the plan again' }) },
   ));
 
 test('escapes external names wherever they are shown', async () => {
@@ -102,7 +102,7 @@ test('escapes external names wherever they are shown', async () => {
     const text = JSON.stringify(received).replaceAll('vm 101 (db)', `vm 101 (${evil})`).replaceAll('look at the console', evil);
     await on(JSON.parse(text) as JournalEntry[], async ({ get, store, now }) => {
       await savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: evil, why: evil }] }, [
-        { check: evil, severity: 'blocker', subject: evil, what: evil, seen: evil, next: evil },
+        { check: evil, severity: 'blocker', subject: evil, headline: evil, evidence: evil, advice: evil },
       ]);
       for (const path of ['/', '/plan', '/runs', '/runs/20261122-0400-3fa9']) {
         const { status, body } = await get(path);
@@ -195,7 +195,14 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       const old = { ...plan, takenAtMs: now() - 3_600_000, nodePlans: plan.nodePlans.slice(0, 1) };
       await savePlanByDigest(store, old, []);
       const digest = await savePlanByDigest(store, { ...plan, takenAtMs: now() }, [
-        { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
+        {
+          check: 'quorum',
+          severity: 'blocker',
+          subject: 'cluster',
+          headline: 'one vote is missing',
+          evidence: '2 of 3',
+          advice: 'bring pve3 back',
+        },
       ]);
       // Data that only root can read arrives a moment later.
       await get('/plan');

@@ -20,13 +20,20 @@ async function open(context: TestContext, entries: readonly JournalEntry[], acl:
     nextRunAtMs: Date.UTC(2026, 10, 29, 4),
     others: [{ name: 'pve3', address: '192.0.2.13' }],
   };
-  const page = await answering(entries, { accounts, root, isServiceActive, answer: () => ({ refused: freeText, next: freeText }) });
+  const page = await answering(entries, { accounts, root, isServiceActive, answer: () => ({ refused: freeText, advice: freeText }) });
   context.after(() => page.close());
   return { ...page, accounts };
 }
 
 async function savePlan({ store, now }: Answering): Promise<string> {
-  const finding = { check: 'quorum', severity: 'warning', subject: freeText, what: freeText, seen: freeText, next: freeText } as const;
+  const finding = {
+    check: 'quorum',
+    severity: 'warning',
+    subject: freeText,
+    headline: freeText,
+    evidence: freeText,
+    advice: freeText,
+  } as const;
   return savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: freeText, why: freeText }] }, [finding]);
 }
 

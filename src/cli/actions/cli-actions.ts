@@ -220,7 +220,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     if (start?.state !== 'waiting' || !(await isServiceActive())) return;
     throw new CommandRefusedError(
       'nothing was started: a scheduled run is already waiting for failed checks to pass',
-      start.findings.map(({ what }) => what).join('; '),
+      start.findings.map(({ headline }) => headline).join('; '),
       'to watch the scheduled run: proxroll status --follow; to cancel it: proxroll cancel',
       Exit.busy,
     );

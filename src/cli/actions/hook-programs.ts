@@ -21,7 +21,7 @@ export async function findHookProgramProblems(
       const problem = findHookProgramProblem(program, await runQuery(hostShell, resolvedPathQuery(program)));
       const path = ['hooks', name, phase];
       if (problem !== undefined)
-        problems.push({ file, ...findConfigKeyPosition(config, path), what: `${path.join('.')}: ${problem.what}; ${problem.fix}` });
+        problems.push({ file, ...findConfigKeyPosition(config, path), what: `${path.join('.')}: ${problem.headline}; ${problem.fix}` });
     }
   return problems;
 }

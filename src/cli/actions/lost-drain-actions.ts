@@ -28,7 +28,7 @@ export function createLostDrainActions(runtime: Runtime): Pick<CliActions, 'read
       try {
         const cluster = await discoverCluster(toReadOnlyRuntime(runtime));
         const obstacle = command === 'undrain' ? findLostDrainObstacle(drain, cluster, acceptedIds) : undefined;
-        if (obstacle !== undefined) throw new CommandRefusedError(obstacle.what, obstacle.seen, obstacle.next, Exit.paused);
+        if (obstacle !== undefined) throw new CommandRefusedError(obstacle.headline, obstacle.evidence, obstacle.advice, Exit.paused);
         if (!(await releaseLostDrainLock(runtime, drain)))
           throw new CommandRefusedError(
             what,

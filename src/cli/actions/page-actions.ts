@@ -30,7 +30,7 @@ export async function handleWebUiActionRequest(
   login: WebUiProcessDependencies['login'],
 ): Promise<WebUiActionResult> {
   const request = parseWebUiActionRequest(line);
-  if (request === undefined) return { refused: 'the web UI sent an invalid request', next: 'reload the page' };
+  if (request === undefined) return { refused: 'the web UI sent an invalid request', advice: 'reload the page' };
   return performWebUiActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
@@ -146,7 +146,7 @@ async function resume(
   if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
     throw new CommandRefusedError(
       'the run has paused again since you loaded the page',
-      state.paused?.what ?? '',
+      state.paused?.headline ?? '',
       'read why the run paused this time before you resume it',
     );
   await actions.startService({ nodes: [], ...toWindowOverride(ignoreWindows) });
@@ -172,8 +172,8 @@ async function start(
   const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
   if (blocker !== undefined) throw toStartRefusal(blocker);
   if (preview.kind === 'plan-changed') {
-    const { what, seen } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
-    throw new CommandRefusedError(what, seen, 'review the new plan, then start it');
+    const { headline, evidence } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
+    throw new CommandRefusedError(headline, evidence, 'review the new plan, then start it');
   }
   await actions.startService({ nodes: [], ...request });
   return { said: 'The run is starting' };
@@ -183,8 +183,8 @@ function toWindowOverride(field: 'yes' | undefined): { readonly ignoreWindows?: 
   return field === 'yes' ? { ignoreWindows: true } : {};
 }
 
-function toStartRefusal({ what, seen, next }: Finding): CommandRefusedError {
-  return new CommandRefusedError(`nothing was started: ${what}`, seen, next);
+function toStartRefusal({ headline, evidence, advice }: Finding): CommandRefusedError {
+  return new CommandRefusedError(`nothing was started: ${headline}`, evidence, advice);
 }
 
 async function approve(session: CliSession, plan: string): Promise<WebUiActionResult> {

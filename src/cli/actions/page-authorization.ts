@@ -25,8 +25,8 @@ export async function performWebUiActionIfAuthorized(
     }
   });
   if (login.kind === 'silent')
-    return { refused: 'your permissions could not be checked with Proxmox VE', seen: login.why, next: 'try again in a minute' };
-  if (login.kind !== 'person') return { refused: 'Proxmox VE did not accept your login', next: 'log in to Proxmox VE again' };
+    return { refused: 'your permissions could not be checked with Proxmox VE', evidence: login.why, advice: 'try again in a minute' };
+  if (login.kind !== 'person') return { refused: 'Proxmox VE did not accept your login', advice: 'log in to Proxmox VE again' };
   const { name, permissions } = login.account;
   session.globals = { ...session.globals, caller: name };
   let answer: WebUiActionResult;
@@ -38,8 +38,8 @@ export async function performWebUiActionIfAuthorized(
     if (missing.length > 0)
       return {
         refused: `${name} does not have permission for this action`,
-        seen: `the action requires ${formatMissingPrivileges(missing)}`,
-        next: 'ask an administrator',
+        evidence: `the action requires ${formatMissingPrivileges(missing)}`,
+        advice: 'ask an administrator',
       };
     answer = await perform();
   } catch (error) {
@@ -56,8 +56,8 @@ async function loadScope(session: CliSession, wish: WebUiAction): Promise<Permis
 }
 
 function toRefusal(error: unknown): Extract<WebUiActionResult, { refused: string }> {
-  const { what, seen, next } = explainError(error);
-  return { refused: what, ...(seen === '' ? {} : { seen }), next };
+  const { headline, evidence, advice } = explainError(error);
+  return { refused: headline, ...(evidence === '' ? {} : { evidence }), advice };
 }
 
 /**
@@ -72,10 +72,10 @@ function redactAnswer(
 ): WebUiActionResult {
   if (getClusterVisibility(permissions) === 'full') return answer;
   if (!('refused' in answer)) return wish === 'resume' ? { said: 'The run continues' } : answer;
-  session.printNotice(`Refused "${wish}" for ${name}: ${[answer.refused, answer.seen, answer.next].filter(Boolean).join('; ')}`);
+  session.printNotice(`Refused "${wish}" for ${name}: ${[answer.refused, answer.evidence, answer.advice].filter(Boolean).join('; ')}`);
   return {
     refused: 'proxroll refused the request',
-    seen: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
-    next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+    evidence: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
+    advice: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
   };
 }

@@ -102,7 +102,7 @@ async function checkParsedConfig(session: CliSession, config: Config): Promise<C
   const listIssues = (wanted: 'error' | 'note') =>
     issues
       .filter(({ severity }) => severity === wanted)
-      .map(({ key, what }) => ({ file, ...findConfigKeyPosition(config, [key]), what: `${key}: ${what}` }));
+      .map(({ key, headline }) => ({ file, ...findConfigKeyPosition(config, [key]), what: `${key}: ${headline}` }));
   return { problems: [...listIssues('error'), ...problems], notes: [...listIssues('note'), ...notes] };
 }
 

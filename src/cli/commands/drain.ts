@@ -92,7 +92,7 @@ function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun:
   throw new CommandRefusedError(
     `${node} is already drained, so nothing was checked again`,
     'since the drain, guests may have started on it, or another node may have failed',
-    `before you power it off, make sure that no guest runs on it and that the other nodes are healthy; ${finding.next}`,
+    `before you power it off, make sure that no guest runs on it and that the other nodes are healthy; ${finding.advice}`,
     exit,
   );
 }

@@ -78,14 +78,14 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
     );
   if (known === undefined && fingerprint === undefined) {
     const previousKeys = trusted.length === 0 ? '' : `, which differs from the trusted ${trusted.join(' or ')}`;
-    const seen = `${name} (${address}) presents the ${what} ${key.fingerprint}${previousKeys}`;
+    const evidence = `${name} (${address}) presents the ${what} ${key.fingerprint}${previousKeys}`;
     if (json === true || !session.environment.interactive)
       throw new CommandRefusedError(
         `${name} was not trusted: you must first verify the fingerprint of its ${what}`,
-        seen,
+        evidence,
         `${key.compare}; if it matches: proxroll trust ${id} --fingerprint ${key.fingerprint}`,
       );
-    if (!(await session.confirm(`${seen}.\nTo compare it, ${key.compare}.\nDoes it match?`)))
+    if (!(await session.confirm(`${evidence}.\nTo compare it, ${key.compare}.\nDoes it match?`)))
       return session.printNotice('It was not trusted.');
   }
   if (known === undefined) await key.accept();

@@ -111,7 +111,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
-    return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.what ?? ''}`;
+    return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;
@@ -134,7 +134,7 @@ const noOpenWindowFinding = {
   check: 'window',
   severity: 'blocker',
   subject: 'cluster',
-  what: 'no maintenance window is open when the timer starts the run',
-  seen: '',
-  next: 'change schedule or windows in the configuration, then: proxroll config check',
+  headline: 'no maintenance window is open when the timer starts the run',
+  evidence: '',
+  advice: 'change schedule or windows in the configuration, then: proxroll config check',
 } as const;

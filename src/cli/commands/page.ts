@@ -4,6 +4,7 @@ import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import { handleWebUiActionRequest } from '../actions/page-actions.ts';
 import type { CliSession } from '../session.ts';
+import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 
 export function addWebUiCliCommand(program: Command, session: CliSession): void {
   const page = program
@@ -49,7 +50,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .action(async () => {
       const { readLine, login } = session.environment.page;
       const answer = await handleWebUiActionRequest(session, await readLine(), login);
-      session.environment.out.write(`${JSON.stringify(answer)}\n`);
+      session.environment.out.write(`${JSON.stringify(toStored(answer, webUiResultLayout))}\n`);
     });
 }
 

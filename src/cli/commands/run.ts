@@ -160,8 +160,8 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
   const choice = `proxroll can shut ${them} down while ${isOne ? 'its node reboots: it' : those} is then down for ${formatExpectedDowntime(earlier)}.`;
   session.print(
     [
-      ...stuckGuestFindings.flatMap(({ what, seen, leavesReboot }) =>
-        wrapText(leavesReboot === true ? `${capitalizeSentence(what)}: ${seen}.` : `${what}.`, width),
+      ...stuckGuestFindings.flatMap(({ headline, evidence, leavesReboot }) =>
+        wrapText(leavesReboot === true ? `${capitalizeSentence(headline)}: ${evidence}.` : `${headline}.`, width),
       ),
       '',
       ...wrapText(`${choice} This adds the following to ${file}:`, width),

@@ -31,7 +31,7 @@ async function installService(session: CliSession): Promise<void> {
   const installer = await openInstaller(session);
   const facts = await installer.inspect();
   const refusal = findServiceInstallRefusal(facts);
-  if (refusal !== undefined) throw new CommandRefusedError(refusal.what, refusal.seen, refusal.next);
+  if (refusal !== undefined) throw new CommandRefusedError(refusal.headline, refusal.evidence, refusal.advice);
   const outcome = await installer.install();
   session.print(
     `The service is ${outcome === 'installed' ? 'installed' : 'up to date'}. It runs ${facts.nodeJs.path} ${facts.program.path}`,
@@ -59,7 +59,12 @@ async function assertNoUnfinishedRun(session: CliSession, installer: ServiceInst
   const next = 'let the run finish, or end it with: proxroll cancel; then repeat this command';
   if (blocking !== undefined) {
     const { finding, state, exit } = blocking;
-    throw new CommandRefusedError(`the service was not removed: ${finding.what}`, finding.seen, state ? next : finding.next, exit);
+    throw new CommandRefusedError(
+      `the service was not removed: ${finding.headline}`,
+      finding.evidence,
+      state ? next : finding.advice,
+      exit,
+    );
   }
   if (await installer.isServiceActive())
     throw new CommandRefusedError('the service was not removed: a run is about to start', '', next, Exit.busy);

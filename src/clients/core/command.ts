@@ -28,9 +28,9 @@ export class UnparsableOutputError extends Error {
     readonly host: string,
     readonly command: string,
     readonly field: string,
-    readonly seen: string,
+    readonly evidence: string,
   ) {
-    super(`${host}: cannot parse ${field}: found ${seen} (in the output of \`${command}\`)`);
+    super(`${host}: cannot parse ${field}: found ${evidence} (in the output of \`${command}\`)`);
   }
 }
 

@@ -96,15 +96,15 @@ export class WebServiceError extends Error {
   constructor(
     readonly kind: 'silent' | 'lost' | 'refused',
     message: string,
-    readonly next: string,
+    readonly advice: string,
   ) {
     super(message);
   }
 }
 
 /** Converts the error of a web service, such as a UniFi controller, to the reason for skipping the machines that are managed through it. */
-export function webServiceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
-  return { why: message, lift: next === '' ? 'check that it is running and reachable from this node' : next };
+export function webServiceErrorToSkipReason({ message, advice }: WebServiceError): SkipReason {
+  return { why: message, lift: advice === '' ? 'check that it is running and reachable from this node' : advice };
 }
 
 /**

@@ -65,7 +65,7 @@ export async function beginSilences(machine: DisruptedMachine, context: RunConte
 export async function endSilences(getOutcome: (turn: string) => DisruptionOutcome | undefined, context: RunContext): Promise<void> {
   const changes = listSilenceChanges(context).filter(({ turn }) => getOutcome(turn) !== undefined);
   // Even if no silence is due to end now, Alertmanager is contacted again if an earlier attempt to end silences failed.
-  if (changes.length === 0 && !listOpenWarnings(context).some(({ what }) => what === leftoverWarning)) return;
+  if (changes.length === 0 && !listOpenWarnings(context).some(({ headline }) => headline === leftoverWarning)) return;
   await waitForAlertsToResolve(
     changes.filter(({ turn }) => getOutcome(turn) === 'success'),
     context,
@@ -148,10 +148,10 @@ async function waitForAlertsToResolve(changes: readonly SilenceChange[], context
 /**
  * Creates and ends silences so that Alertmanager matches the journal, and keeps the run's warnings about Alertmanager up to date.
  *
- * @param what - The warning to record if Alertmanager cannot be updated.
+ * @param headline - The warning to record if Alertmanager cannot be updated.
  * @returns True if Alertmanager was updated.
  */
-async function reconcileOrWarn(what: string, context: RunContext): Promise<boolean> {
+async function reconcileOrWarn(headline: string, context: RunContext): Promise<boolean> {
   // An Alertmanager that is known to be down must not delay every step with retries.
   let attemptsLeft = isKnownToFail(context) ? 1 : maxAttempts;
   const poll = async (): Promise<PollResult<WebServiceError | undefined>> => {
@@ -162,16 +162,16 @@ async function reconcileOrWarn(what: string, context: RunContext): Promise<boole
   if (failure === undefined) {
     // Only the warning about silences that could not be ended is withdrawn. A warning about silences that could not be created stays,
     // because it explains any alerts that were sent in the meantime.
-    for (const { subject, what, next } of listOpenWarnings(context).filter((warning) => warning.what === leftoverWarning))
+    for (const { subject, headline, advice } of listOpenWarnings(context).filter((warning) => warning.headline === leftoverWarning))
       await retractRunWarning(
-        { type: 'warned', subject, what, next },
+        { type: 'warned', subject, headline, advice },
         'the Alertmanager silences that were left over have now been ended',
         context,
       );
     return true;
   }
-  if (!listOpenWarnings(context).some((warning) => warning.what === what))
-    await context.record({ type: 'warned', subject: warningSubject, what, next: `${failure.next} (${failure.message})` });
+  if (!listOpenWarnings(context).some((warning) => warning.headline === headline))
+    await context.record({ type: 'warned', subject: warningSubject, headline, advice: `${failure.advice} (${failure.message})` });
   return false;
 }
 

@@ -78,9 +78,9 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
     waitingFor: formatHookTitle(execution),
     onTimeout: () => {
       throw new PauseError('hook.failed', {
-        what: `${formatHookTitle(execution)} has timed out, and systemd cannot stop it`,
-        seen: `${unit} is still running`,
-        next: (retry) => `on ${context.hosts.own}: systemctl status ${unit}; once it has ended: ${retry}`,
+        headline: `${formatHookTitle(execution)} has timed out, and systemd cannot stop it`,
+        evidence: `${unit} is still running`,
+        advice: (retry) => `on ${context.hosts.own}: systemctl status ${unit}; once it has ended: ${retry}`,
       });
     },
   };
@@ -96,8 +96,8 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
     await context.record({
       type: 'warned',
       subject: execution.subject.title,
-      what: `${formatHookTitle(execution)} left processes behind, which were stopped: ${formatList(completion.leftovers)}`,
-      next: 'make the hook wait for them, or start them with systemd-run',
+      headline: `${formatHookTitle(execution)} left processes behind, which were stopped: ${formatList(completion.leftovers)}`,
+      advice: 'make the hook wait for them, or start them with systemd-run',
     });
   await retryLocalCommand(execution, context, () => runCommandOrThrow(hostShell, removeHookFilesCommand(unit)));
   return completion;
@@ -119,9 +119,9 @@ export function retryLocalCommand<T>(call: HookCall, context: RunContext, attemp
         waitingFor: formatHookTitle(call),
         onTimeout: () => {
           throw new PauseError('hook.failed', {
-            what: `${formatHookTitle(call)} could not be run`,
-            seen: error.message,
-            next: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
+            headline: `${formatHookTitle(call)} could not be run`,
+            evidence: error.message,
+            advice: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
           });
         },
       };

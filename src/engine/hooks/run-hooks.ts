@@ -81,8 +81,8 @@ export async function tryBeforeHooksForRollback(subject: HookSubject, context: R
     return await runBeforeHooks(subject, context, false);
   } catch (error) {
     if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
-    const what = `${error.draft.what} (${error.draft.seen}), but the guest is rolled back to its snapshot anyway`;
-    await context.record({ type: 'warned', subject: subject.title, what, next: 'check the guest after the run' });
+    const headline = `${error.draft.headline} (${error.draft.evidence}), but the guest is rolled back to its snapshot anyway`;
+    await context.record({ type: 'warned', subject: subject.title, headline, advice: 'check the guest after the run' });
     return true;
   }
 }
@@ -104,7 +104,10 @@ async function retryFailedAfterHooks(hook: string, subject: HookSubject, context
       await runAfterHook(call, false, context);
     } catch (error) {
       if (!(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
-      throw new PauseError('hook.failed', { ...error.draft, what: `${subject.title} was left running, because ${error.draft.what}` });
+      throw new PauseError('hook.failed', {
+        ...error.draft,
+        headline: `${subject.title} was left running, because ${error.draft.headline}`,
+      });
     }
   return failed.length > 0;
 }
@@ -142,8 +145,8 @@ export async function warnAboutFailedHooks(failures: readonly PauseError[], cont
     await context.record({
       type: 'warned',
       subject: context.hosts.own,
-      what: `${reason.what} (${reason.seen})`,
-      next: 'to see which hook command has not succeeded yet, run: proxroll loans',
+      headline: `${reason.headline} (${reason.evidence})`,
+      advice: 'to see which hook command has not succeeded yet, run: proxroll loans',
     });
 }
 
@@ -162,8 +165,13 @@ async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: Run
     // If the hook has been removed from the configuration, its failure only causes a warning. This lets the administrator get past an
     // "after" command that will never succeed.
     if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
-    const { what, seen } = toPauseReason(error.draft, '');
-    await context.record({ type: 'warned', subject: subject.title, what: `${what} (${seen})`, next: 'undo what the hook did by hand' });
+    const { headline, evidence } = toPauseReason(error.draft, '');
+    await context.record({
+      type: 'warned',
+      subject: subject.title,
+      headline: `${headline} (${evidence})`,
+      advice: 'undo what the hook did by hand',
+    });
     return context.record({ type: 'change.reverted', change, detail: 'given up, because the hook is no longer configured' });
   }
   await context.record({ type: 'change.reverted', change });
@@ -221,9 +229,9 @@ async function assertProgramTrusted(call: HookCall, context: RunContext): Promis
   const problem = findHookProgramProblem(program, path);
   if (problem !== undefined)
     throw new PauseError('hook.failed', {
-      what: `${formatHookTitle(call)} cannot be run`,
-      seen: problem.what,
-      next: (retry) => `on ${context.hosts.own}: ${problem.fix}; then: ${retry}`,
+      headline: `${formatHookTitle(call)} cannot be run`,
+      evidence: problem.headline,
+      advice: (retry) => `on ${context.hosts.own}: ${problem.fix}; then: ${retry}`,
     });
 }
 
@@ -257,8 +265,8 @@ function createHookPause(call: HookCall, completion: HookCompletion, retryMs: nu
   const limit = hasRetried ? 'retry_minutes' : result.kind === 'timed-out' ? 'timeout_minutes' : undefined;
   const raise = limit === undefined ? '' : `, raise its ${limit}`;
   return new PauseError('hook.failed', {
-    what: `${formatHookTitle(call)} ${hasRetried ? `was still not ready after ${formatDuration(retryMs)}` : describeHookResult(result, call.timeoutMs)}`,
-    seen: summarizeHookOutput(completion) || 'it printed nothing',
-    next: (retry) => `fix the cause${raise} or remove the hook from the configuration; then: ${retry}`,
+    headline: `${formatHookTitle(call)} ${hasRetried ? `was still not ready after ${formatDuration(retryMs)}` : describeHookResult(result, call.timeoutMs)}`,
+    evidence: summarizeHookOutput(completion) || 'it printed nothing',
+    advice: (retry) => `fix the cause${raise} or remove the hook from the configuration; then: ${retry}`,
   });
 }

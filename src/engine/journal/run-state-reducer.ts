@@ -209,7 +209,7 @@ function reduceEvent(
     case 'warned': {
       const { type, takesBack, ...warning } = event;
       if (takesBack !== undefined)
-        return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
+        return { warnings: state.warnings.filter(({ subject, headline }) => subject !== event.subject || headline !== takesBack) };
       return {
         warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
         ...(event.stays === undefined ? {} : { temporaryChanges: state.temporaryChanges.map((change) => withPrecondition(change, event)) }),

@@ -61,8 +61,8 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
       await context.record({
         type: 'warned',
         subject: node.name,
-        what: `temporary systemd units that this run started may still be running on ${node.name}: ${error.message}`,
-        next: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
+        headline: `temporary systemd units that this run started may still be running on ${node.name}: ${error.message}`,
+        advice: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
       });
     }
   }

@@ -64,13 +64,13 @@ export async function acquireClusterLock(
   runtime: Runtime,
   cluster: ClusterState,
   { run, manualNode }: Pick<ClusterLockHolder, 'run' | 'manualNode'>,
-  retry: Pick<RetryOptions, 'timeoutMs' | 'next' | 'onLongWait'> & { readonly stop: AbortSignal },
+  retry: Pick<RetryOptions, 'timeoutMs' | 'advice' | 'onLongWait'> & { readonly stop: AbortSignal },
 ): Promise<ClusterLockAttemptResult> {
   const { shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
-  const what = 'cannot acquire the cluster lock';
+  const headline = 'cannot acquire the cluster lock';
   return retryTransientErrors(
-    { ...retry, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
+    { ...retry, headline, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
       const holder = (await findDrainHolder(localShell, cluster, run)) ?? (await tryAcquire(localShell, clock, run));
       if (holder !== undefined) return { kind: 'busy', holder };

@@ -192,8 +192,8 @@ export class CancelRequestedError extends Error {
 /**
  * Creates the pause that a user requested.
  *
- * @param seen - Describes how far the run has got.
+ * @param evidence - Describes how far the run has got.
  */
-export function createUserRequestedPauseError(seen: string): PauseError {
-  return new PauseError('asked', { what: 'the run was asked to pause', seen, next: 'continue with: proxroll resume' });
+export function createUserRequestedPauseError(evidence: string): PauseError {
+  return new PauseError('asked', { headline: 'the run was asked to pause', evidence, advice: 'continue with: proxroll resume' });
 }

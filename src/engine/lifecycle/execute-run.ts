@@ -124,8 +124,8 @@ export async function executeRun(
 
 async function acknowledgeLateCancellation(context: RunContext): Promise<void> {
   if ((await context.readControlRequest()) !== 'stop') return;
-  const what = 'the run was asked to cancel, but it ends as finished, because only work that a cancellation also completes was left';
-  await context.record({ type: 'warned', subject: context.hosts.own, what, next: '' });
+  const headline = 'the run was asked to cancel, but it ends as finished, because only work that a cancellation also completes was left';
+  await context.record({ type: 'warned', subject: context.hosts.own, headline, advice: '' });
 }
 
 /**
@@ -135,16 +135,16 @@ async function acknowledgeLateCancellation(context: RunContext): Promise<void> {
 async function closeRefusedRun({ verdict }: RunStartRefusedError, context: RunContext, options: RunOptions): Promise<RunOutcome> {
   const blockers = verdict.kind === 'held' ? [] : verdict.findings.filter(isBlockingFinding);
   if (blockers.length > 0) options.onFindings(blockers, context.getClusterState());
-  const reason = verdict.kind === 'held' ? 'the cluster is on hold' : blockers.map(({ what }) => what).join('; ');
+  const reason = verdict.kind === 'held' ? 'the cluster is on hold' : blockers.map(({ headline }) => headline).join('; ');
   const closed = await finishCancellation(context, reason);
   return closed.kind === 'abandoned' ? verdict : closed;
 }
 
 function createLockLostPause(holder: string): PauseError {
   return new PauseError('lock.lost', {
-    what: 'this run lost the cluster lock to another run',
-    seen: `the lock is held by ${holder}`,
-    next: 'wait until the other run has finished, then: proxroll resume',
+    headline: 'this run lost the cluster lock to another run',
+    evidence: `the lock is held by ${holder}`,
+    advice: 'wait until the other run has finished, then: proxroll resume',
   });
 }
 
@@ -154,7 +154,7 @@ export const completeCancellationAdvice = 'to complete the cancellation, run: pr
 function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): string {
   if (context.stop.aborted) return completeCancellationAdvice;
   const needsRepair = code !== 'asked' && code !== 'window.closed';
-  const advice = needsRepair ? reason.next.replace(/proxroll (resume|undrain).*$/, 'proxroll status') : 'proxroll status';
+  const advice = needsRepair ? reason.advice.replace(/proxroll (resume|undrain).*$/, 'proxroll status') : 'proxroll status';
   return `the run is being cancelled; afterwards: ${advice}`;
 }
 
@@ -171,7 +171,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
     type: 'run.paused',
     code: pause.code,
     ...withUndrainAdvice(pause.reason, context.state()),
-    ...((await isCancelRequested()) ? { next: getAdviceDuringCancellation(pause, context) } : {}),
+    ...((await isCancelRequested()) ? { advice: getAdviceDuringCancellation(pause, context) } : {}),
     ...omitUndefined({
       step: inFlight?.step.id,
       by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,
@@ -220,9 +220,9 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
     await context.record({
       type: 'run.paused',
       code: 'asked',
-      what: 'the cancellation was interrupted',
-      seen: cluster,
-      next: completeCancellationAdvice,
+      headline: 'the cancellation was interrupted',
+      evidence: cluster,
+      advice: completeCancellationAdvice,
     });
     return { kind: 'paused', state: context.state() };
   }

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 
 const path = 'last-start.json';
@@ -19,9 +20,9 @@ export const lastStartSchema = z.object({
       check: z.string(),
       severity: z.enum(['blocker', 'unknown']),
       subject: z.string(),
-      what: z.string(),
-      seen: z.string(),
-      next: z.string(),
+      headline: z.string(),
+      evidence: z.string(),
+      advice: z.string(),
     }),
   ),
 });
@@ -40,7 +41,10 @@ export async function saveLastStartAttempt(
   findings: readonly Finding[],
 ): Promise<void> {
   await ignoreDiskFullError(
-    store.write(path, `${JSON.stringify({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) })}\n`),
+    store.write(
+      path,
+      `${JSON.stringify(toStored({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }, lastStartLayout))}\n`,
+    ),
   );
 }
 
@@ -52,7 +56,7 @@ export async function readLastStartAttempt(store: StateStore): Promise<LastRunSt
   const text = await store.read(path);
   if (text === undefined) return undefined;
   try {
-    return lastStartSchema.safeParse(JSON.parse(text)).data;
+    return lastStartSchema.safeParse(fromStored(JSON.parse(text), lastStartLayout)).data;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

@@ -38,12 +38,12 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
         .temporaryChanges.filter(
           (change) => change.kind !== 'hook' && change.kind !== 'silence' && ('node' in change ? change.node : change.home) === step.node,
         );
-      const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'proxroll was asked to stop';
+      const why = pause instanceof PauseError ? `${pause.reason.headline} (${pause.reason.evidence})` : 'proxroll was asked to stop';
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: `the step "${formatStepTitle(step.id)}" did not succeed: ${why}`,
-        next:
+        headline: `the step "${formatStepTitle(step.id)}" did not succeed: ${why}`,
+        advice:
           remaining.length === 0
             ? 'its temporary changes are undone'
             : `still in place: ${remaining.map(formatUnrevertedChange).join('; ')}`,
@@ -64,6 +64,6 @@ async function releaseGuestsOfOfflineServer({ id }: Step, context: RunContext): 
 async function recordRevertPrecondition({ kind, node }: Step, { code, reason }: PauseError, context: RunContext): Promise<void> {
   const maintenance = context.state().temporaryChanges.find((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (kind !== 'maintenance-off' || code !== 'reboot.unsafe' || maintenance === undefined) return;
-  const precondition = `make sure that the container that HA will restart is no longer in use (${reason.seen})`;
+  const precondition = `make sure that the container that HA will restart is no longer in use (${reason.evidence})`;
   await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, precondition } });
 }

@@ -116,10 +116,10 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
 function describeEndedRun(state: RunState): RunOutcome {
   const { phase, refused, run } = state;
   if (refused === undefined) return { kind: phase === 'paused' || phase === 'abandoned' ? phase : 'finished', state };
-  const next = 'for the next steps, run: proxroll status';
+  const advice = 'for the next steps, run: proxroll status';
   return {
     kind: 'blocked',
-    findings: [{ check: 'lock', severity: 'blocker', subject: 'cluster', what: `run ${run} was refused`, seen: refused, next }],
+    findings: [{ check: 'lock', severity: 'blocker', subject: 'cluster', headline: `run ${run} was refused`, evidence: refused, advice }],
   };
 }
 
@@ -128,10 +128,10 @@ function withManualNode(runtime: Runtime, node: string | undefined): Runtime {
 }
 
 function refuseUndrain(node: string): RunOutcome {
-  const next = 'to see how the last run ended: proxroll status';
+  const advice = 'to see how the last run ended: proxroll status';
   return {
     kind: 'blocked',
-    findings: [{ check: 'lock', severity: 'blocker', subject: node, what: `${node} is not drained`, seen: '', next }],
+    findings: [{ check: 'lock', severity: 'blocker', subject: node, headline: `${node} is not drained`, evidence: '', advice }],
   };
 }
 
@@ -147,8 +147,15 @@ function describeRunKind({ config: { manualNode, upgrade, reboot } }: Runtime): 
 }
 
 function createBusyFinding(holder: string): Finding {
-  const next = 'wait until that run has finished, then try again';
-  return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `the cluster lock is held by ${holder}`, seen: '', next };
+  const advice = 'wait until that run has finished, then try again';
+  return {
+    check: 'lock',
+    severity: 'blocker',
+    subject: 'cluster',
+    headline: `the cluster lock is held by ${holder}`,
+    evidence: '',
+    advice,
+  };
 }
 
 /**
@@ -227,8 +234,8 @@ async function markLockAsDrain(
 ): Promise<RunOutcome | undefined> {
   if (journal.state.manualNode === undefined) return undefined;
   try {
-    const next = 'check the quorum with pvecm status, then: proxroll resume';
-    const result = await acquireClusterLock(runtime, cluster, journal.state, { ...briefLockWait, stop, next });
+    const advice = 'check the quorum with pvecm status, then: proxroll resume';
+    const result = await acquireClusterLock(runtime, cluster, journal.state, { ...briefLockWait, stop, advice });
     return result.kind === 'busy' ? result : undefined;
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
@@ -239,11 +246,11 @@ async function markLockAsDrain(
 /** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
 async function pauseWithoutClusterLock({ code, reason }: PauseError, journal: Journal, store: StateStore): Promise<RunOutcome> {
   const isCancelling = (await readCancelRequest(store)) !== undefined;
-  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.next.replace(/proxroll resume$/, 'proxroll cancel');
+  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.advice.replace(/proxroll resume$/, 'proxroll cancel');
   await journal.record({
     type: 'run.paused',
     code,
-    ...(isCancelling ? { ...reason, next: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
+    ...(isCancelling ? { ...reason, advice: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
   });
   if (!isCancelling) await removeResumeMarker(store);
   return { kind: 'paused', state: journal.state };
@@ -356,8 +363,8 @@ async function acquireLockForNewRun(
   run: string,
 ): Promise<ClusterLockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
-    const next = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
-    return await acquireClusterLock(runtime, initialState, { run }, { ...briefLockWait, stop, next });
+    const advice = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
+    return await acquireClusterLock(runtime, initialState, { run }, { ...briefLockWait, stop, advice });
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     return { kind: 'blocked', findings: [{ check: 'quorum', severity: 'blocker', subject: 'cluster', ...error.reason }] };
@@ -381,15 +388,15 @@ async function waitForClusterAndLock(
   const wait = {
     timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
     stop,
-    onLongWait: ({ what, seen, next }: PauseReason) =>
-      journal.record({ type: 'warned', subject: node, what: `the run waits: ${what} (${seen})`, next }),
+    onLongWait: ({ headline, evidence, advice }: PauseReason) =>
+      journal.record({ type: 'warned', subject: node, headline: `the run waits: ${headline} (${evidence})`, advice }),
   };
-  const what = `${node} cannot read the state of the cluster`;
+  const headline = `${node} cannot read the state of the cluster`;
   const initialState = await retryTransientErrors(
-    { ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
+    { ...wait, headline, advice: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
     () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
     createWaitContext(runtime.ports.clock, { stop }),
   );
-  const next = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
-  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, next }) };
+  const advice = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
+  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, advice }) };
 }

@@ -27,5 +27,5 @@ export function withUndrainAdvice(reason: PauseReason, state: RunState): PauseRe
   const drained = findUnverifiedDrainedNode(state);
   return drained === undefined
     ? reason
-    : { ...reason, next: reason.next.replaceAll('proxroll resume', `proxroll undrain ${drained.node}`) };
+    : { ...reason, advice: reason.advice.replaceAll('proxroll resume', `proxroll undrain ${drained.node}`) };
 }

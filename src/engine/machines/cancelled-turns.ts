@@ -63,8 +63,8 @@ export async function finishCancelledTurn(machinePlan: MachinePlan, context: Run
     await verifyAndCleanUp(machinePlan, steps, ignoringControlRequests(context));
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    const { what, seen } = error.reason;
-    await context.record({ type: 'warned', subject: node, what: `${what} (${seen})`, next: `check ${node} by hand` });
+    const { headline, evidence } = error.reason;
+    await context.record({ type: 'warned', subject: node, headline: `${headline} (${evidence})`, advice: `check ${node} by hand` });
   }
 }
 

@@ -82,7 +82,10 @@ function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: Mac
   if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
   if (step === undefined || getMachineSettings(context.runtime.config, step).snapshot !== true) return error;
   const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
-  return new PauseError('asked', { ...error.draft, seen: `${error.draft.seen}; ${machine} is changed but not verified, and ${limit}` });
+  return new PauseError('asked', {
+    ...error.draft,
+    evidence: `${error.draft.evidence}; ${machine} is changed but not verified, and ${limit}`,
+  });
 }
 
 /**

@@ -4,7 +4,7 @@ import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
 export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly string[] {
   return warnings
     .filter(({ subject, isRemainingWork }) => subject === machine && isRemainingWork === true)
-    .map(({ what, next }) => `${what}; next: ${next}`);
+    .map(({ headline, advice }) => `${headline}; next: ${advice}`);
 }
 
 /** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */

@@ -37,9 +37,9 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
 /** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
 async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
   const failures = await endTurnDisruptions(machine, outcome, context);
-  const next =
+  const advice =
     'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll loans';
-  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, next }));
+  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, advice }));
 }
 
 /**
@@ -122,12 +122,12 @@ async function endFailedTurn(step: MachineStep, notes: readonly string[], contex
   await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
 }
 
-function formatCause({ what, seen }: PauseReason): string {
-  return `${what} (${seen})`;
+function formatCause({ headline, evidence }: PauseReason): string {
+  return `${headline} (${evidence})`;
 }
 
 function formatCauseAndAdvice(reason: PauseReason): string {
-  return `${formatCause(reason)}; next: ${reason.next}`;
+  return `${formatCause(reason)}; next: ${reason.advice}`;
 }
 
 /** Describes what the stage leaves in place for a machine whose turn was not completed, such as its snapshot. */

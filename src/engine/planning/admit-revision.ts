@@ -32,7 +32,7 @@ export async function admitRevisedPlan(revised: Plan, context: RunContext, withd
   if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
   if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return;
   for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
-    await context.record({ type: 'warned', subject, what: `the available updates differ from the plan; ${what}`, next: '' });
+    await context.record({ type: 'warned', subject, headline: `the available updates differ from the plan; ${what}`, advice: '' });
   const added = verdict.widenings.filter((widening) => !isAboutPackages(widening)).map(formatWidening);
   await context.record({ type: 'plan.revised', plan: revised, added });
 }
@@ -83,18 +83,18 @@ function formatWidening({ subject, what }: PlanWidening): string {
 function createWideningPause(widenings: readonly PlanWidening[], id: string): PauseError {
   const all = widenings.map(formatWidening).join('; ');
   const accept = `to continue with these changes: proxroll resume --accept ${id}`;
-  const acceptable = [{ id, subject: 'plan', what: all }];
+  const acceptable = [{ id, subject: 'plan', headline: all }];
   if (!widenings.every(isAboutPackages))
     return new PauseError('plan.moved', {
-      what: 'the run would now do more than its plan announced',
-      seen: all,
-      next: `${accept}; or end the run: proxroll cancel`,
+      headline: 'the run would now do more than its plan announced',
+      evidence: all,
+      advice: `${accept}; or end the run: proxroll cancel`,
       acceptable,
     });
   return new PauseError('plan.moved', {
-    what: `the pending updates on ${formatList(widenings.map(({ subject }) => subject))} have changed since the plan was made`,
-    seen: widenings.length === 1 ? widenings.map(({ what }) => what).join() : all,
-    next: `${accept}; or, to always accept other packages, set "moved_packages: go-on", then: proxroll resume; or end the run: proxroll cancel`,
+    headline: `the pending updates on ${formatList(widenings.map(({ subject }) => subject))} have changed since the plan was made`,
+    evidence: widenings.length === 1 ? widenings.map(({ what }) => what).join() : all,
+    advice: `${accept}; or, to always accept other packages, set "moved_packages: go-on", then: proxroll resume; or end the run: proxroll cancel`,
     acceptable,
   });
 }

@@ -24,7 +24,7 @@ import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, 
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
-import { planLayout, toStored } from '../../model/stored-names.ts';
+import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -57,7 +57,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
     assert(verdict.kind === 'blocked' || verdict.kind === 'held', `the admission gate answered ${verdict.kind} to a complete request`);
     throw new RunStartRefusedError(verdict);
   }
-  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', cluster);
+  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(cluster, clusterStateLayout));
   await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(plan, planLayout));
   await context.record({ type: 'plan.made', plan, findings });
   if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
@@ -88,8 +88,8 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
   };
   const restart = `review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
   return new PauseError('plan.moved', {
-    what: `the cluster has changed since plan ${requested} was approved`,
-    seen: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
-    next: `proxroll cancel; ${manualNode === undefined ? restart : `then: proxroll drain ${manualNode}`}`,
+    headline: `the cluster has changed since plan ${requested} was approved`,
+    evidence: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
+    advice: `proxroll cancel; ${manualNode === undefined ? restart : `then: proxroll drain ${manualNode}`}`,
   });
 }

@@ -47,27 +47,27 @@ async function refreshOneMachine(
   { ports }: Runtime,
 ): Promise<readonly Finding[]> {
   const result = await tryQuery({ shell: ports.shell, host: on }, packageListRefreshQuery(refresh));
-  const failure = result.known ? result.value : { seen: result.why, passes: true };
+  const failure = result.known ? result.value : { evidence: result.why, passes: true };
   if (failure === undefined) return [];
   return [
     {
       check: 'packages',
       severity: failure.passes ? 'warning' : severity,
       subject: on.name,
-      what: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
-      seen: failure.seen,
-      next: `to see the error, run this on ${on.name}: ${refresh.join(' ')}`,
+      headline: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
+      evidence: failure.evidence,
+      advice: `to see the error, run this on ${on.name}: ${refresh.join(' ')}`,
     },
   ];
 }
 
 /** Runs the command that refreshes a machine's package lists. Its result describes the failure, and is `undefined` on success. */
-export function packageListRefreshQuery(argv: Argv): Query<{ readonly seen: string; readonly passes: boolean } | undefined> {
+export function packageListRefreshQuery(argv: Argv): Query<{ readonly evidence: string; readonly passes: boolean } | undefined> {
   return {
     command: mutatingCommand(commandTimeoutsMs.listsRefresh, ...argv),
     parse: (answer) =>
       answer.exitCode === 0
         ? undefined
-        : { seen: findFailureCauseInLog(`${answer.stdout}\n${answer.stderr}`), passes: classifyAptFailure(answer).kind === 'locked' },
+        : { evidence: findFailureCauseInLog(`${answer.stdout}\n${answer.stderr}`), passes: classifyAptFailure(answer).kind === 'locked' },
   };
 }

@@ -27,14 +27,14 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
   const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? listSilencesOfStoppedGuests(context) : undefined);
   const blocker = areGuestsDown ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
   if (blocker === undefined) return undefined;
-  const { what, seen, next } = blocker;
+  const { headline, evidence, advice } = blocker;
   const alertTimeoutMs = areGuestsDown ? outageTimeoutMs : minutesToMs(runtime.config.deadlines.drain);
   return {
     kind: facts.known ? 'alert' : 'alertmanager',
-    waitingFor: `this problem to clear: ${what}`,
-    advice: next,
+    waitingFor: `this problem to clear: ${headline}`,
+    advice,
     timeoutMs: facts.known ? alertTimeoutMs : unreachableTimeoutMs,
-    pause: new PauseError('check.blocked', { what, seen, next: `${next}; then: proxroll resume` }),
+    pause: new PauseError('check.blocked', { headline, evidence, advice: `${advice}; then: proxroll resume` }),
   };
 }
 

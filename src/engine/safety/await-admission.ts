@@ -93,7 +93,7 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
       return { value: { ...observation, kind: 'begin', approved: getRequestedDigest(trigger, observation.plan) } };
 
     if (verdict.isTransient) transientMs = clock.elapsed();
-    const reasons = verdict.findings.map(({ what }) => what).join('; ');
+    const reasons = verdict.findings.map(({ headline }) => headline).join('; ');
     if (reasons !== reported) {
       reported = reasons;
       await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings);

@@ -26,7 +26,7 @@ export async function findDependencyObstacle(
   const pause = createUnsafeRebootPause(step, verdict);
   return {
     kind: 'dependency',
-    waitingFor: `this problem to clear: ${pause.reason.what}: ${verdict.why}`,
+    waitingFor: `this problem to clear: ${pause.reason.headline}: ${verdict.why}`,
     advice: verdict.fix,
     timeoutMs: verdict.kind === 'wait' ? waitMs : 0,
     pause,
@@ -52,7 +52,7 @@ export function createUnsafeRebootPause(
   step: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>,
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {
-  return new PauseError('reboot.unsafe', { what: describeRefusal(step), seen: why, next: (retry) => `${fix}; then: ${retry}` });
+  return new PauseError('reboot.unsafe', { headline: describeRefusal(step), evidence: why, advice: (retry) => `${fix}; then: ${retry}` });
 }
 
 function describeRefusal({ node, kind }: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>): string {

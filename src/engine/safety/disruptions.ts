@@ -177,8 +177,8 @@ function waitForGuestName(machine: DisruptedMachine, context: RunContext): Promi
 async function waitForGuestList(context: RunContext): Promise<void> {
   const retry = {
     timeoutMs: minutesToMs(context.runtime.config.deadlines.rejoin),
-    what: 'cannot determine which guests will be interrupted',
-    next: 'check the cluster with pvecm status, then: proxroll resume',
+    headline: 'cannot determine which guests will be interrupted',
+    advice: 'check the cluster with pvecm status, then: proxroll resume',
   };
   await retryTransientErrors(retry, async () => unwrapQueryResultOrThrow((await context.refreshClusterState()).guests), context);
 }

@@ -41,8 +41,8 @@ export async function recordGuestHealthBaselines(turn: string, guests: readonly 
     const named = { vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) };
     const retry = {
       timeoutMs: baselineTimeoutMs,
-      what: `${named.title} cannot be checked before its restart`,
-      next: `on ${guest.node}: qm agent ${guest.vmid} ping; then: proxroll resume`,
+      headline: `${named.title} cannot be checked before its restart`,
+      advice: `on ${guest.node}: qm agent ${guest.vmid} ping; then: proxroll resume`,
     };
     let address: string | undefined;
     const listPassing = async (probes: readonly string[]): Promise<readonly string[]> => {
@@ -106,9 +106,9 @@ export async function waitForRestartedGuestsOrPause(
   const silent = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
   const [does, it] = silent.length === 1 ? ['does', 'it'] : ['do', 'them'];
   throw new PauseError('guest.unresponsive', {
-    what: `${formatShortList(silent.map(({ title }) => title))} ${does} not answer after the restart for ${turn}`,
-    seen: problems.map(formatHealthProblem).join('; '),
-    next: (retry) => `bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
+    headline: `${formatShortList(silent.map(({ title }) => title))} ${does} not answer after the restart for ${turn}`,
+    evidence: problems.map(formatHealthProblem).join('; '),
+    advice: (retry) => `bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
     guestsDown: silent.map(({ vmid }) => vmid),
   });
 }
@@ -174,7 +174,7 @@ async function observe(target: RecoveryProbeTarget): Promise<QueryResult<readonl
   try {
     return knownValue(await target.probe());
   } catch (error) {
-    if (error instanceof PauseError) return unknownValue(error.reason.seen);
+    if (error instanceof PauseError) return unknownValue(error.reason.evidence);
     if (!isTransientError(error)) throw error;
     return unknownValue(error.message);
   }

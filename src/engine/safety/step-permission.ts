@@ -69,7 +69,7 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
 export async function confirmStepAllowed(step: Step, context: RunContext): Promise<void> {
   const memo = getStepRecoveryData(context.state(), step.id) ?? {};
   const obstacle = await findObstacle(step, getConditions(step, 'started', context), memo, context);
-  if (obstacle !== undefined) throw new StepNotAllowedError(obstacle.pause.reason.what);
+  if (obstacle !== undefined) throw new StepNotAllowedError(obstacle.pause.reason.headline);
 }
 
 /**

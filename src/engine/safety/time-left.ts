@@ -30,17 +30,18 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
-      what: `${machine} was not started: it would not finish before the maintenance window closes`,
-      seen: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
-      next: `make the window longer, or wait: ${nextWindowHint}`,
+      headline: `${machine} was not started: it would not finish before the maintenance window closes`,
+      evidence: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
+      advice: `make the window longer, or wait: ${nextWindowHint}`,
     });
   // Pauses do not count towards the time limit, because the next window may be a week away.
   const lateMs = measureUnpausedMs(readTimeline(context), state.beganAtMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
-      what: `${machine} was not started: the run would exceed its time limit`,
-      seen: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
-      next: 'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
+      headline: `${machine} was not started: the run would exceed its time limit`,
+      evidence: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
+      advice:
+        'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
 }
 
@@ -59,8 +60,8 @@ export function assertWindowOpen(consequence: string, { runtime: { config, ports
     );
 }
 
-export function createNextWindowPause(what: string, seen: string): PauseError {
-  return new PauseError('window.closed', { what, seen, next: nextWindowHint });
+export function createNextWindowPause(headline: string, evidence: string): PauseError {
+  return new PauseError('window.closed', { headline, evidence, advice: nextWindowHint });
 }
 
 function formatRoughDuration(ms: number): string {
@@ -82,9 +83,9 @@ export function listClosedWindowFindings(config: Config, nowMs: number): readonl
       check: 'window',
       severity: 'blocker',
       subject: 'cluster',
-      what: 'no maintenance window is open',
-      seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-      next: 'wait for the next window, or add --now to proxroll run or proxroll resume',
+      headline: 'no maintenance window is open',
+      evidence: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
+      advice: 'wait for the next window, or add --now to proxroll run or proxroll resume',
     },
   ];
 }

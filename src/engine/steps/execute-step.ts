@@ -88,7 +88,7 @@ function waitBeforeStart<T>(execution: StepExecution, poll: () => Promise<{ read
 }
 
 function describeUnreachable({ id }: Step, error: Error): PendingStep {
-  return { status: { seen: error.message }, error, when: `, before the step "${formatStepTitle(id)}"` };
+  return { status: { evidence: error.message }, error, when: `, before the step "${formatStepTitle(id)}"` };
 }
 
 /** Makes a query before the step has started. If the machine was unreachable for a while, `recheck` runs and the query is repeated. */
@@ -142,7 +142,7 @@ function attemptUntilDone(
     isFirst = false;
     const result = await (failure === undefined ? pollUntilSettled(execution, memo) : pollUntilAnswered(execution, memo, beganMs));
     if (result.yes) return { value: result };
-    const status = failure === undefined ? result : { seen: failure.message, ...omitUndefined({ timeoutCode: result.timeoutCode }) };
+    const status = failure === undefined ? result : { evidence: failure.message, ...omitUndefined({ timeoutCode: result.timeoutCode }) };
     if (failure instanceof StepNotStartedError) {
       if (progress === 'not-started' || failure instanceof StepNotAllowedError) progress = 'started';
       return { status };
@@ -150,10 +150,10 @@ function attemptUntilDone(
     progress = getProgress(result);
     if (++attempts === limits.attempts) {
       const tried = attempts === 1 ? 'one attempt' : `${attempts} attempts`;
-      const { code, reason } = handler.onTimeout(step, `${status.seen} (${tried})`, 'next' in status ? status.next : undefined);
+      const { code, reason } = handler.onTimeout(step, `${status.evidence} (${tried})`, 'advice' in status ? status.advice : undefined);
       throw new PauseError(status.timeoutCode ?? code, reason);
     }
-    await context.record({ type: 'step.retried', step: step.id, detail: status.seen });
+    await context.record({ type: 'step.retried', step: step.id, detail: status.evidence });
     return { status, afterMs: failure === undefined ? result.afterMs : undefined };
   });
 }

@@ -21,16 +21,16 @@ export function convertErrorToPause(error: unknown, context: RunContext): PauseE
   if (context.stop.aborted) return createStoppedPause(`the run was interrupted while reading the cluster state (${error.message})`);
   if (error instanceof UnparsableOutputError)
     return new PauseError('foreign.unparsable', {
-      what: `${error.host} returned output that proxroll cannot parse`,
-      seen: error.message,
-      next: (retry) => `run the command manually and check its output, then: ${retry}`,
+      headline: `${error.host} returned output that proxroll cannot parse`,
+      evidence: error.message,
+      advice: (retry) => `run the command manually and check its output, then: ${retry}`,
     });
   const host = error instanceof ShellError || error instanceof CommandFailedError ? error.host : context.hosts.own;
   return createUnresponsiveHostPause(host, error, '');
 }
 
-function createStoppedPause(seen: string): PauseError {
-  return new PauseError('asked', { what: 'the run was asked to stop', seen, next: 'continue with: proxroll resume' });
+function createStoppedPause(evidence: string): PauseError {
+  return new PauseError('asked', { headline: 'the run was asked to stop', evidence, advice: 'continue with: proxroll resume' });
 }
 
 function describeInterruptedStep({ step }: ProcessStoppedError, { runtime, state }: RunContext): string {
@@ -61,8 +61,8 @@ export async function runOrReturnSkipReason<T>(
     return await work();
   } catch (error) {
     if (affectsWholeRun(error)) throw error;
-    const { what, seen, next } = error instanceof PauseError ? error.reason : describeError(machine, error, runtime);
-    return { why: `${what}: ${seen}`, lift: next };
+    const { headline, evidence, advice } = error instanceof PauseError ? error.reason : describeError(machine, error, runtime);
+    return { why: `${headline}: ${evidence}`, lift: advice };
   }
 }
 
@@ -88,13 +88,14 @@ const maxMessageLength = 300;
 
 function describeError(machine: string, error: unknown, { onBug }: Pick<Runtime, 'onBug'>): PauseReason {
   const message = error instanceof Error ? error.message : String(error);
-  const seen = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
-  if (error instanceof WebServiceError) return { what: `a request to ${machine} failed`, seen, next: error.next || `check ${machine}` };
-  if (isTransientError(error)) return { what: `${machine} did not respond as expected`, seen, next: `check ${machine}` };
+  const evidence = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
+  if (error instanceof WebServiceError)
+    return { headline: `a request to ${machine} failed`, evidence, advice: error.advice || `check ${machine}` };
+  if (isTransientError(error)) return { headline: `${machine} did not respond as expected`, evidence, advice: `check ${machine}` };
   onBug?.(machine, error);
   return {
-    what: `proxroll hit an internal error while working on ${machine}`,
-    seen: error instanceof Error ? `${error.name}: ${seen}` : seen,
-    next: 'report it to the maintainer (see dpkg -s proxroll) and include the output of the same command with --debug',
+    headline: `proxroll hit an internal error while working on ${machine}`,
+    evidence: error instanceof Error ? `${error.name}: ${evidence}` : evidence,
+    advice: 'report it to the maintainer (see dpkg -s proxroll) and include the output of the same command with --debug',
   };
 }

@@ -51,7 +51,8 @@ function pollProbe(
     answeredMs = clock.elapsed();
     if (answer.yes || isFinal(answer)) return { value: answer };
     const { alsoMs = 0, isInterruptible } = answer as { readonly alsoMs?: number; readonly isInterruptible?: boolean };
-    if (isInterruptible === true) await throwIfPauseOrCancelRequested(`the run was waiting for ${traits.awaited}: ${answer.seen}`, context);
+    if (isInterruptible === true)
+      await throwIfPauseOrCancelRequested(`the run was waiting for ${traits.awaited}: ${answer.evidence}`, context);
     untilMs = Math.max(untilMs, Math.min(execution.untilMs + alsoMs, answeredMs + limits.deadlineMs));
     return { status: answer, untilMs, afterMs: answer.afterMs };
   };
@@ -62,7 +63,7 @@ function pollProbe(
     if (warning === undefined)
       allClear = error instanceof ShellError ? hostReachableAgainMessage : 'the problem has cleared, and the run continues';
     warning ??= await warnIfUnresponsive(execution, error, silentMs, leftMs);
-    return { status: { seen: error.message }, error, untilMs };
+    return { status: { evidence: error.message }, error, untilMs };
   };
   return waitWithinDeadline(execution, traits.onlyWaits === true ? 'precondition' : 'completion', async () => {
     try {

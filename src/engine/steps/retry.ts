@@ -7,8 +7,8 @@ import { defaultMaxPollMs, waitUntil, type PollResult, type WaitContext } from '
 export interface RetryOptions {
   readonly timeoutMs: number;
   /** Describes the operation that keeps failing, such as `cannot lock the cluster`. */
-  readonly what: string;
-  readonly next: string;
+  readonly headline: string;
+  readonly advice: string;
   /** Called once if the retries last long enough to be worth reporting. */
   readonly onLongWait?: (reason: PauseReason) => Promise<void>;
   /** Returns a clearer cause than the error message, if it can find one. It may throw a transient error. */
@@ -26,7 +26,7 @@ const longWaitMs = 15_000;
  * @throws CancelRequestedError
  */
 export function retryTransientErrors<T>(options: RetryOptions, attempt: () => Promise<T>, context: WaitContext): Promise<T> {
-  const { timeoutMs, what, next } = options;
+  const { timeoutMs, headline, advice } = options;
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
   let hasReported = false;
@@ -39,12 +39,12 @@ export function retryTransientErrors<T>(options: RetryOptions, attempt: () => Pr
       const cause = await describeCause(error, options);
       if (!hasReported && waitedMs >= longWaitMs) {
         hasReported = true;
-        await options.onLongWait?.({ what, seen: `${cause}; retrying for up to ${formatDuration(timeoutMs)}`, next });
+        await options.onLongWait?.({ headline, evidence: `${cause}; retrying for up to ${formatDuration(timeoutMs)}`, advice });
       }
       return {
-        waitingFor: `this problem to clear: ${what}: ${cause}`,
+        waitingFor: `this problem to clear: ${headline}: ${cause}`,
         onTimeout: () => {
-          throw new PauseError('cluster.unready', { what, seen: `${cause}, for ${formatDuration(waitedMs)}`, next });
+          throw new PauseError('cluster.unready', { headline, evidence: `${cause}, for ${formatDuration(waitedMs)}`, advice });
         },
       };
     }

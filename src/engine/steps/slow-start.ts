@@ -22,8 +22,8 @@ export function startSlowStepStartWarningTimer({ node }: Step, context: RunConte
   let warning: WarningEvent | undefined;
   const warned = startTimer(context.runtime.ports.clock, warnAfterMs, timer.signal).then(async (isDue) => {
     if (!isDue) return;
-    const what = `the run has waited ${formatDuration(warnAfterMs)} for this machine to respond, and cannot start the next step yet: ${reason}`;
-    warning = { type: 'warned', subject: node, what, next: `check the load and the console of ${node}` };
+    const headline = `the run has waited ${formatDuration(warnAfterMs)} for this machine to respond, and cannot start the next step yet: ${reason}`;
+    warning = { type: 'warned', subject: node, headline, advice: `check the load and the console of ${node}` };
     await context.record(warning);
   });
   // This only prevents an unhandled rejection. If writing the warning to the journal fails, `stop` rethrows the error.

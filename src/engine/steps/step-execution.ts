@@ -66,7 +66,7 @@ export function waitWithinDeadline<T>(
   const { pollMs = 1000 } = handler;
   const beganMs = clock.elapsed();
   const toPendingPoll = (pending: PendingStep): PendingPoll<T> => ({
-    waitingFor: `${traits.awaited}: ${pending.status.seen}`,
+    waitingFor: `${traits.awaited}: ${pending.status.evidence}`,
     timeoutMs: (pending.untilMs ?? execution.untilMs) - beganMs,
     // The backoff counts from the beginning of the step, so that neither a retry nor an extended deadline resets it.
     afterMs: pending.afterMs ?? getPollIntervalMs(clock.elapsed() - execution.untilMs + limits.deadlineMs, pollMs),
@@ -104,6 +104,6 @@ function createTimeoutPause({ step, handler, limits }: StepExecution, pending: P
     if (isMachineStep(step) && step.guest !== undefined && host !== step.node) return createUnresponsiveHostPause(host, error, when);
     if (limits.silenceMs !== undefined && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
   }
-  const { code, reason } = handler.onTimeout(step, status.seen, status.next);
+  const { code, reason } = handler.onTimeout(step, status.evidence, status.advice);
   return new PauseError(status.timeoutCode ?? code, { ...reason, ...omitUndefined({ acceptable: status.acceptable }) });
 }

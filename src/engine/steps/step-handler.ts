@@ -42,16 +42,16 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
   /**
    * Returns the pause to report when the step times out.
    *
-   * @param seen - The last probe result or error.
-   * @param next - The advice from `probe`, if it gave any.
+   * @param evidence - The last probe result or error.
+   * @param advice - The advice from `probe`, if it gave any.
    */
-  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
+  onTimeout(step: S, evidence: string, advice?: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
 }
 
 /** Describes a step that has not reached its goal yet. */
 export interface PendingStepStatus {
-  readonly seen: string;
-  readonly next?: string;
+  readonly evidence: string;
+  readonly advice?: string;
   /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
   /** The problems that the administrator may override with `--accept` if the step times out while they persist. */
@@ -75,12 +75,12 @@ export type StepProbeResult =
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function createPauseOnTimeoutHandler(
   code: PauseCode,
-  what: (node: string) => string,
-  next: string | ((node: string, retryCommand: string) => string),
+  headline: (node: string) => string,
+  advice: string | ((node: string, retryCommand: string) => string),
 ): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
-  return ({ node }, seen) => ({
+  return ({ node }, evidence) => ({
     code,
-    reason: { what: what(node), seen, next: typeof next === 'string' ? next : (retry) => next(node, retry) },
+    reason: { headline: headline(node), evidence, advice: typeof advice === 'string' ? advice : (retry) => advice(node, retry) },
   });
 }
 

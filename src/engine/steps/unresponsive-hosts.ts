@@ -19,8 +19,12 @@ export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
  * @param suffix - Text appended to the headline to say when the host stopped responding. It may be empty.
  */
 export function createUnresponsiveHostPause(host: string, error: Error, suffix: string): PauseError {
-  const [what, next] = describeHostFailure(host, error);
-  return new PauseError('host.silent', { what: `${what}${suffix}`, seen: error.message, next: (retry) => `${next}, then: ${retry}` });
+  const [headline, advice] = describeHostFailure(host, error);
+  return new PauseError('host.silent', {
+    headline: `${headline}${suffix}`,
+    evidence: error.message,
+    advice: (retry) => `${advice}, then: ${retry}`,
+  });
 }
 
 /** Returns the name of the host that caused the error. If a guest was unreachable because of its node, the node's name is returned. */
@@ -51,9 +55,9 @@ export function createUnresponsiveHostWarning(
 ): WarningEvent | undefined {
   if (!(error instanceof ShellError) || silentMs < warnAfterMs) return undefined;
   const host = getUnresponsiveHostName(error) ?? error.host;
-  const [what, next] = describeHostFailure(host, error);
+  const [headline, advice] = describeHostFailure(host, error);
   const waits = `the run will wait up to ${formatDuration(Math.max(0, leftMs))} more, then it ${then}`;
-  return { type: 'warned', subject: host, what: `${what}${suffix}`, next: `${next}; ${waits}` };
+  return { type: 'warned', subject: host, headline: `${headline}${suffix}`, advice: `${advice}; ${waits}` };
 }
 
 /**
@@ -63,13 +67,13 @@ export function createUnresponsiveHostWarning(
 const stuckWarningDelayMs = 5 * 60_000;
 
 /** Returns a warning about an error that persists, or `undefined` if it is too early to warn. */
-export function createStuckWarning(subject: string, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
+export function createStuckWarning(subject: string, evidence: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
   if (stuckMs < stuckWarningDelayMs) return undefined;
-  const what = `no progress for ${formatDuration(stuckMs)}: ${seen}`;
+  const headline = `no progress for ${formatDuration(stuckMs)}: ${evidence}`;
   const waits = Number.isFinite(leftMs)
     ? `will pause if the error persists for another ${formatDuration(leftMs)}`
     : 'will wait until the error clears';
-  return { type: 'warned', subject, what, next: `investigate the error; the run ${waits}` };
+  return { type: 'warned', subject, headline, advice: `investigate the error; the run ${waits}` };
 }
 
 export const hostReachableAgainMessage = 'it answers again';
@@ -81,10 +85,11 @@ export const hostReachableAgainMessage = 'it answers again';
  */
 export async function retractRunWarning(
   warning: WarningEvent | undefined,
-  what: string,
+  headline: string,
   context: Pick<RunContext, 'record'>,
 ): Promise<undefined> {
-  if (warning !== undefined) await context.record({ type: 'warned', subject: warning.subject, what, next: '', takesBack: warning.what });
+  if (warning !== undefined)
+    await context.record({ type: 'warned', subject: warning.subject, headline, advice: '', takesBack: warning.headline });
 }
 
 function describeHostFailure(host: string, error: Error): readonly [what: string, next: string] {

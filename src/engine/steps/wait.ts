@@ -90,8 +90,8 @@ export async function waitUntil<T>(wait: Wait<T>, context: WaitContext): Promise
     const timeoutMs = result.timeoutMs ?? wait.timeoutMs;
     if ((await endsEarly(wait, result, context)) || waitedMs >= timeoutMs) return result.onTimeout();
     if (wait.notice !== undefined && waitedMs >= wait.notice.afterMs && !warnings.has(result.noticeKey)) {
-      const what = `waiting up to ${formatDuration(result.limitMs ?? timeoutMs)} for ${result.waitingFor}`;
-      const warning: WarningEvent = { type: 'warned', subject: wait.notice.subject, what, next: result.advice ?? '' };
+      const headline = `waiting up to ${formatDuration(result.limitMs ?? timeoutMs)} for ${result.waitingFor}`;
+      const warning: WarningEvent = { type: 'warned', subject: wait.notice.subject, headline, advice: result.advice ?? '' };
       warnings.set(result.noticeKey, warning);
       await context.record(warning);
     }
@@ -133,9 +133,9 @@ async function endsEarly<T>(wait: Wait<T>, { waitingFor }: PendingPoll<T>, conte
   if (!context.stop.aborted) return false;
   if (wait.purpose === 'report' || wait.purpose === 'optional') return true;
   const reason = {
-    what: 'the run was asked to stop',
-    seen: `the run was waiting for ${waitingFor}`,
-    next: 'continue with: proxroll resume',
+    headline: 'the run was asked to stop',
+    evidence: `the run was waiting for ${waitingFor}`,
+    advice: 'continue with: proxroll resume',
   };
   throw wait.createStopError?.() ?? new PauseError('asked', reason);
 }

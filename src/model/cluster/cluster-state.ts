@@ -105,7 +105,7 @@ export type QdeviceFacts =
       readonly votes: number;
       /** True if the quorum device is connected and every member sees it alive and voting. */
       readonly trusted: boolean;
-      readonly seen: string;
+      readonly evidence: string;
       /** The IP address of the quorum device. It is missing if only a host name is known. */
       readonly host?: string;
       /** The VMID of the quorum device, if it is a guest of this cluster. */

@@ -278,7 +278,7 @@ export interface ZfsPoolFacts {
   readonly status: string;
   readonly action: string;
   /** The faulty devices, such as `sdb3 UNAVAIL`, or the progress of the resilver. */
-  readonly seen: string;
+  readonly evidence: string;
 }
 
 /** Returns whether the ZFS pool still works but has lost redundancy. That makes a reboot risky, but not an update without a reboot. */

@@ -39,7 +39,7 @@ export interface AcceptableFinding {
   /** The value for `--accept`, such as `pve2/interface/enp1s0f0`. */
   readonly id: string;
   readonly subject: string;
-  readonly what: string;
+  readonly headline: string;
 }
 
 export interface AcceptedFinding extends AcceptableFinding {

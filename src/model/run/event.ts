@@ -179,8 +179,8 @@ export type RunEvent =
   | {
       readonly type: 'warned';
       readonly subject: string;
-      readonly what: string;
-      readonly next: string;
+      readonly headline: string;
+      readonly advice: string;
       /** The reason why a guest stays on its current node. */
       readonly stays?: string;
       /** What the administrator must do before starting that guest. It becomes part of the guest's temporary change. */
@@ -309,8 +309,8 @@ export function getBootedKernel({ step, kernel, detail = '' }: Extract<RunEvent,
 }
 
 /** Returns the reason why a guest stays on its current node. */
-export function getGuestNotMovedReason({ stays, what }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
-  return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(what)?.[1];
+export function getGuestNotMovedReason({ stays, headline }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
+  return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(headline)?.[1];
 }
 
 export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {

@@ -10,10 +10,10 @@ export interface Finding {
   readonly severity: FindingSeverity;
   /** The affected object, such as `cluster`, `pve2` or `vm 101 (db)`. */
   readonly subject: string;
-  readonly what: string;
-  readonly seen: string;
+  readonly headline: string;
+  readonly evidence: string;
   /** What the user should do next. It is empty only for `info` findings. */
-  readonly next: string;
+  readonly advice: string;
   /** The possible fixes as a structured list, simplest first. The list is present only if at least one fix is a configuration change. */
   readonly fixes?: readonly SuggestedFix[];
   /** The titles of the affected guests, such as `vm 101 (web)`, if the finding covers several. */

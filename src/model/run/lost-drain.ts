@@ -53,5 +53,5 @@ export function listLostDrainFindings(drain: LostDrain): readonly AcceptableFind
   const { node, journal } = drain;
   return journal === 'ended'
     ? []
-    : [{ id: `${node}/lost-journal`, subject: node, what: `${node} cannot be compared with its state before the drain` }];
+    : [{ id: `${node}/lost-journal`, subject: node, headline: `${node} cannot be compared with its state before the drain` }];
 }

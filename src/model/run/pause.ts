@@ -67,9 +67,9 @@ export function describePauseWaitCondition(code: PauseCode): 'you' | 'the next w
 }
 
 export interface PauseReason {
-  readonly what: string;
-  readonly seen: string;
-  readonly next: string;
+  readonly headline: string;
+  readonly evidence: string;
+  readonly advice: string;
   /** The kernel errors that caused the pause. If the user resumes the run, these errors are treated as accepted. */
   readonly kernelErrors?: readonly string[];
   /**
@@ -84,14 +84,14 @@ export interface PauseReason {
  * A pause reason whose advice can be a function of the retry command. The retry command is `proxroll resume` if the run pauses, and a
  * different command if the run skips the machine and continues.
  */
-export interface PauseReasonTemplate extends Omit<PauseReason, 'next'> {
-  readonly next: string | ((retryCommand: string) => string);
+export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
+  readonly advice: string | ((retryCommand: string) => string);
   /** The advice without the closing instruction to resume. It is used when the advice of another pause follows. */
   readonly remedy?: string;
 }
 
 export function toPauseReason({ remedy: _remedy, ...draft }: PauseReasonTemplate, retryCommand: string): PauseReason {
-  return { ...draft, next: typeof draft.next === 'string' ? draft.next : draft.next(retryCommand) };
+  return { ...draft, advice: typeof draft.advice === 'string' ? draft.advice : draft.advice(retryCommand) };
 }
 
 export class PauseError extends Error {
@@ -103,7 +103,7 @@ export class PauseError extends Error {
     options?: { readonly cause?: unknown },
   ) {
     const reason = toPauseReason(draft, 'proxroll resume');
-    super(`${reason.what}: ${reason.seen}. Next: ${reason.next}`, options);
+    super(`${reason.headline}: ${reason.evidence}. Next: ${reason.advice}`, options);
     this.reason = reason;
   }
 }

@@ -39,7 +39,7 @@ export type RehearsalOutcome =
   | { readonly kind: 'goes-on' }
   | { readonly kind: 'nothing-to-do' }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
-  | ({ readonly kind: 'paused' } & Pick<RunEventPayload<'run.paused'>, 'code' | 'step' | 'what' | 'seen' | 'next'>)
+  | ({ readonly kind: 'paused' } & Pick<RunEventPayload<'run.paused'>, 'code' | 'step' | 'headline' | 'evidence' | 'advice'>)
   /** The simulation ended because the node that runs proxroll is powered off. */
   | { readonly kind: 'away'; readonly node: string }
   /** The run was cancelled, or another run was in progress. This happens only if a scenario file causes it on purpose. */

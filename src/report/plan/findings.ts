@@ -54,10 +54,12 @@ export function formatFindings(
 export function groupSimilarFindings(findings: readonly Finding[]): readonly (readonly [first: Finding, ...same: readonly Finding[]])[] {
   const groups = new Map<string, [Finding, ...Finding[]]>();
   for (const finding of findings) {
-    const { check, severity, subject, what, seen, next, fixes } = finding;
+    const { check, severity, subject, headline, evidence, advice, fixes } = finding;
     const maskSubject = (text: string) => text.replaceAll(/[\w-]+/g, (word) => (word === subject ? '\0' : word));
     const key = JSON.stringify(
-      maskSubject(next) === next ? [check, severity, maskSubject(what), maskSubject(seen), next, fixes] : [groups.size, finding],
+      maskSubject(advice) === advice
+        ? [check, severity, maskSubject(headline), maskSubject(evidence), advice, fixes]
+        : [groups.size, finding],
     );
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [finding]);
@@ -84,19 +86,19 @@ function formatVerdict(
 }
 
 /** Prefixes the title with the finding's subject, unless the text already mentions it. */
-export function formatFindingTitle({ check, subject, what }: Finding): string {
-  return `${subject === 'cluster' || what.includes(subject) ? '' : `${subject}: `}${what} [${check}]`;
+export function formatFindingTitle({ check, subject, headline }: Finding): string {
+  return `${subject === 'cluster' || headline.includes(subject) ? '' : `${subject}: `}${headline} [${check}]`;
 }
 
 function formatFinding(finding: Finding, similar: readonly Finding[], options: TextOutputOptions, colourize: TextColourizer): string {
-  const { severity, seen } = finding;
+  const { severity, evidence } = finding;
   const { width } = options;
   const indent = ' '.repeat(labelWidth + 2);
   const [first = '', ...more] = wrapWithIndent(`  ${severity.padEnd(labelWidth)}`, formatFindingTitle(finding), width);
   const lines = [
     first.replace(severity, colourize(severityColours[severity], severity)),
     ...more,
-    ...(seen === '' ? [] : wrapWithIndent(`${indent}seen: `, seen, width)),
+    ...(evidence === '' ? [] : wrapWithIndent(`${indent}seen: `, evidence, width)),
     ...formatFixes(finding, indent, options),
     ...(similar.length === 0 ? [] : wrapWithIndent(`${indent}also: `, similar.map((other) => other.subject).join(', '), width)),
   ];
@@ -105,11 +107,11 @@ function formatFinding(finding: Finding, similar: readonly Finding[], options: T
 
 /** Configuration snippets are not indented, because YAML would attach an indented line to whatever precedes it in the file. */
 function formatFixes(
-  { next, fixes }: Finding,
+  { advice, fixes }: Finding,
   indent: string,
   { width, configFile = defaultConfigFile }: TextOutputOptions,
 ): readonly string[] {
-  if (fixes === undefined) return next === '' ? [] : wrapWithIndent(`${indent}fix:  `, next, width);
+  if (fixes === undefined) return advice === '' ? [] : wrapWithIndent(`${indent}fix:  `, advice, width);
   return fixes.flatMap(({ how, lines = [] }, index) => {
     const label = index === 0 ? 'fix:  ' : '  or: ';
     const where = fixes.findIndex((fix) => fix.lines !== undefined) === index ? `; add to ${configFile}:` : ':';

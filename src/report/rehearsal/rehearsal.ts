@@ -155,9 +155,9 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
       return formatFindings(end.findings, options).trimEnd().split('\n');
     case 'paused':
       return [
-        ...inRed(`A run would pause after about ${after}${end.step === undefined ? '' : ` at ${end.step}`} [${end.code}]: ${end.what}`),
-        ...wrapWithIndent('  seen: ', end.seen, width),
-        ...wrapWithIndent('  next: ', end.next, width),
+        ...inRed(`A run would pause after about ${after}${end.step === undefined ? '' : ` at ${end.step}`} [${end.code}]: ${end.headline}`),
+        ...wrapWithIndent('  seen: ', end.evidence, width),
+        ...wrapWithIndent('  next: ', end.advice, width),
       ];
     case 'away':
       return [

@@ -17,7 +17,7 @@ export interface FaultInjectionTableRow {
   readonly steps: readonly string[];
   readonly run: string;
   readonly lost: string;
-  readonly next: string;
+  readonly advice: string;
   /** The `--fail` arguments that reproduce each of these faults. */
   readonly failArguments: readonly string[];
 }
@@ -37,7 +37,10 @@ export function formatFaultInjectionResults(
   return [
     ...formatTable(
       [{ title: 'WHAT GOES WRONG', maxWidth: 40 }, { title: 'AT', maxWidth: 24 }, { title: 'THE RUN', maxWidth: 40 }, { title: 'LOST' }],
-      rows.map((row) => ({ cells: [`${row.who} ${row.faults.join(', ')}`, row.steps.join(', '), row.run, row.lost], footnote: row.next })),
+      rows.map((row) => ({
+        cells: [`${row.who} ${row.faults.join(', ')}`, row.steps.join(', '), row.run, row.lost],
+        footnote: row.advice,
+      })),
       width,
     ),
     '',
@@ -103,12 +106,12 @@ function formatLosses(outcomes: readonly InjectedFaultOutcome[], width: number, 
 function buildFaultRows(outcomes: readonly InjectedFaultOutcome[]): readonly FaultInjectionTableRow[] {
   const bySteps = mergeRows(
     outcomes.map(toFaultRow),
-    (row) => [row.who, ...row.faults, row.run, row.next],
+    (row) => [row.who, ...row.faults, row.run, row.advice],
     (first, other) => ({ ...first, steps: [...new Set([...first.steps, ...other.steps])] }),
   );
   return mergeRows(
     bySteps,
-    (row) => [row.who, ...row.steps, row.run, row.next],
+    (row) => [row.who, ...row.steps, row.run, row.advice],
     (first, other) => ({ ...first, faults: [...first.faults, ...other.faults] }),
   );
 }
@@ -130,14 +133,14 @@ function mergeRows(
 
 function toFaultRow(outcome: InjectedFaultOutcome): FaultInjectionTableRow {
   const { who, fault, step, words, broken, guestsDown } = outcome;
-  const [run, next] = describeOutcome(outcome);
+  const [run, advice] = describeOutcome(outcome);
   return {
     who,
     faults: [fault],
     steps: [step],
     run,
     lost: broken.length > 0 ? 'SEE BELOW' : guestsDown.length > 0 ? 'guests stop' : 'nothing',
-    next,
+    advice,
     failArguments: [words],
   };
 }
@@ -153,10 +156,10 @@ function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, 
     case 'paused': {
       const at = end.step?.split('/').at(-1);
       const where = at === undefined ? 'before the next node' : at === step ? 'there' : `at ${at}`;
-      return [`pauses ${where} [${end.code}]`, generalizeAdvice(end.next, outcome)];
+      return [`pauses ${where} [${end.code}]`, generalizeAdvice(end.advice, outcome)];
     }
     case 'blocked':
-      return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.next).join('; '), outcome)];
+      return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.advice).join('; '), outcome)];
     case 'away':
       return ['stops until it is back', 'power the node on; the run continues automatically once it has booted'];
     case 'abandoned':

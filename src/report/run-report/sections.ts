@@ -295,9 +295,9 @@ function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
 }
 
 function buildAcceptedSection(accepted: NonNullable<RunReport['accepted']>): ReportSection {
-  const rows = accepted.map(({ id, what, by, atMs }): readonly ReportCell[] => [
+  const rows = accepted.map(({ id, headline, by, atMs }): readonly ReportCell[] => [
     [{ text: id, as: 'code' }],
-    what,
+    headline,
     `${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}`,
   ]);
   const columns: ReportTable['columns'] = [{ title: 'Id' }, { title: 'Finding', kind: 'long' }, { title: 'Accepted' }];
@@ -312,11 +312,16 @@ function buildFindingsSection({ findings, warnings }: RunReport): ReportSection 
   const tones = { blocker: 'bad', unknown: 'bad', warning: 'warn', info: 'soft' } as const;
   const rows = [
     ...groupSimilarFindings(sortFindingsBySeverity(findings)).map((group): readonly ReportCell[] => {
-      const [{ severity, what, seen, next }] = group;
-      const found = [what, seen].filter((text) => text !== '').join('; ');
-      return [group.map(({ subject }) => subject).join(', '), [{ text: severity, as: tones[severity] }], found, next];
+      const [{ severity, headline, evidence, advice }] = group;
+      const found = [headline, evidence].filter((text) => text !== '').join('; ');
+      return [group.map(({ subject }) => subject).join(', '), [{ text: severity, as: tones[severity] }], found, advice];
     }),
-    ...warnings.map(({ subject, what, next }): readonly ReportCell[] => [subject, [{ text: 'warning', as: 'warn' }], what, next]),
+    ...warnings.map(({ subject, headline, advice }): readonly ReportCell[] => [
+      subject,
+      [{ text: 'warning', as: 'warn' }],
+      headline,
+      advice,
+    ]),
   ];
   const columns = [{ title: 'About' }, { title: 'Severity' }, { title: 'What was found', kind: 'long' }, { title: 'What to do' }] as const;
   return {

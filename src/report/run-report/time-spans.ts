@@ -109,7 +109,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       case 'run.paused': {
         // An attempt to resume can fail before it is written to the journal. The previous pause then has no end yet, so it is ended here.
         endPause(at);
-        pauses.push({ startedAtMs: at, code: event.code, what: event.what, ...omitUndefined({ step: event.step }) });
+        pauses.push({ startedAtMs: at, code: event.code, what: event.headline, ...omitUndefined({ step: event.step }) });
         if (event.step !== undefined && getPauseCodeProperties(event.code).gate === true)
           updateLatestSpan(steps, event.step, (span) => (isOpen(span) ? { ...span, untouched: true } : span));
         break;

@@ -53,8 +53,8 @@ export function formatDrainOutcome(state: RunState): string | undefined {
       return drainedAtMs === undefined ? `draining ${node}` : `returning ${node} to service`;
     case 'paused':
       if (isPausedForMaintenance(state)) return `${node} is drained and safe to work on`;
-      if (drainedAtMs === undefined) return `${node} is not drained yet: ${paused?.what ?? 'unknown reason'}`;
-      return `undrain paused: ${paused?.what ?? 'unknown reason'}`;
+      if (drainedAtMs === undefined) return `${node} is not drained yet: ${paused?.headline ?? 'unknown reason'}`;
+      return `undrain paused: ${paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
       return `maintenance of ${node} cancelled${findUnverifiedDrainedNode(state) === undefined ? '' : ' without verifying the node'}`;
     case 'finished':

@@ -22,8 +22,8 @@ export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: La
   }[state];
   const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [
     ...wrapWithIndent('  ', formatFindingTitle(finding), width),
-    ...(finding.seen === '' ? [] : wrapWithIndent('    seen: ', finding.seen, width)),
-    ...(finding.next === '' ? [] : wrapWithIndent('    next: ', finding.next, width)),
+    ...(finding.evidence === '' ? [] : wrapWithIndent('    seen: ', finding.evidence, width)),
+    ...(finding.advice === '' ? [] : wrapWithIndent('    next: ', finding.advice, width)),
     ...(same.length === 0 ? [] : wrapWithIndent('    also: ', same.map(({ subject }) => subject).join(', '), width)),
   ]);
   return [...wrapText(headline, width), ...lines].join('\n');
@@ -31,5 +31,5 @@ export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: La
 
 export function formatScheduledRunWaitMessage(findings: readonly Finding[], remainingMs: number): string {
   const limit = formatDuration(Math.ceil(remainingMs / 60_000) * 60_000);
-  return `waiting up to ${limit} for the following to clear before starting: ${findings.map(({ what }) => what).join('; ')}`;
+  return `waiting up to ${limit} for the following to clear before starting: ${findings.map(({ headline }) => headline).join('; ')}`;
 }

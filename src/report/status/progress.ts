@@ -118,7 +118,7 @@ type InFlight = Extract<StepState, { status: 'in-flight' }>;
 /** Describes what the run is doing or waiting for right now, with the elapsed time. */
 export function formatCurrentRunActivity(state: RunState, nowMs: number): string {
   if (state.phase === 'paused')
-    return `waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
+    return `waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.advice ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
   const [first] = inFlight;
   if (first === undefined) return 'checking the cluster';

@@ -173,7 +173,7 @@ export function formatRunOutcome(state: RunState): string {
     case 'running':
       return rows.length === 0 ? 'checking the cluster' : formatCompletedMachineCounts(rows);
     case 'paused':
-      return `paused: ${state.paused?.what ?? 'unknown reason'}`;
+      return `paused: ${state.paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
       return ['cancelled', ...describeFailedMachines(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
     case 'finished': {
@@ -306,18 +306,18 @@ export function formatPauseTitle({ code }: RecordedPause): string {
  * @param drain - The drained node, if the run is waiting for `proxroll undrain`.
  */
 export function listPauseDetails(
-  { what, code, step, atMs, seen, next, by, votes }: RecordedPause,
+  { headline, code, step, atMs, evidence, advice, by, votes }: RecordedPause,
   guestsDown: readonly string[],
   drain?: DrainStatus,
 ): readonly (readonly [name: string, text: string])[] {
   return [
-    ['what', `${what} [${code}]`],
+    ['what', `${headline} [${code}]`],
     ...(step === undefined || drain !== undefined ? [] : [['step', formatStepTitle(step)] as const]),
     ['since', `${formatDateTime(atMs)}${by === undefined ? '' : `, by ${by}`}`],
-    ['seen', seen],
+    ['seen', evidence],
     ...(drain === undefined || drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)] as const]),
     ...(drain === undefined ? [] : [['timer', formatSuspendedRunsNotice(drain.node)] as const]),
-    ['next', next],
+    ['next', advice],
     ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes, code)] as const]),
     // A paused run does not monitor the cluster, so the line includes a time: someone may have started the guests since then.
     ...(guestsDown.length === 0 ? [] : [['down', `${guestsDown.join(', ')} (as of ${formatTimeOfDay(atMs)})`] as const]),

@@ -74,8 +74,8 @@ export function formatRunStatus(
     ...formatClosingNotes(state, width),
     ...formatTitledBlock(
       'warnings',
-      state.warnings.flatMap(({ subject, what, next }) =>
-        wrapWithIndent('  ', `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`, width),
+      state.warnings.flatMap(({ subject, headline, advice }) =>
+        wrapWithIndent('  ', `${subject}: ${headline}${advice === '' ? '' : `; next: ${advice}`}`, width),
       ),
     ),
     ...formatPauseBlock(state, width),
@@ -168,7 +168,7 @@ export function formatSystemdStatusLine(state: RunState): string {
   const [first, ...others] = [...steps.values()].filter(({ status }) => status === 'in-flight').map(({ step }) => step);
   const more =
     phase === 'paused'
-      ? `; next: ${paused?.next ?? 'proxroll status'}`
+      ? `; next: ${paused?.advice ?? 'proxroll status'}`
       : phase !== 'running' || first === undefined
         ? ''
         : others.length === 0

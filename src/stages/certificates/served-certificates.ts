@@ -33,7 +33,7 @@ export async function openCertificateTarget(
   try {
     return await openProxyManagerTarget(name, settings.names, npm, login, session, lookup);
   } catch (error) {
-    if (error instanceof WebServiceError) throw new WebServiceError(error.kind, `Nginx Proxy Manager: ${error.message}`, error.next);
+    if (error instanceof WebServiceError) throw new WebServiceError(error.kind, `Nginx Proxy Manager: ${error.message}`, error.advice);
     throw error;
   }
 }

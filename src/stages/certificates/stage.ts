@@ -78,7 +78,7 @@ async function readCertificateState(
     const [served, rootPem] = await Promise.all([fetchServedCertificates(target, runtime.ports.net), readRoot()]);
     return { target, served, roots: rootPem === undefined ? undefined : parseCertificateChain(rootPem) };
   } catch (error) {
-    if (error instanceof CertificateTargetError) return { why: error.why, lift: error.next };
+    if (error instanceof CertificateTargetError) return { why: error.why, lift: error.advice };
     if (error instanceof WebServiceError) return webServiceErrorToSkipReason(error);
     if (error instanceof ShellError || error instanceof CommandFailedError || error instanceof UnparsableOutputError)
       return { why: error.message };
@@ -215,7 +215,7 @@ export const certificatesStage: MachinePatchStage = {
     const certificate = step.certificate ?? '';
     const deleteKeys = buildStep(certificate, 'tidy', 'deleting old keys');
     const deployed = getCertificateDeploymentRecord(step, context);
-    const next = reason.next;
+    const next = reason.advice;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
       return { steps: [deleteKeys], undone: `the certificate that clients receive was not changed; next: ${next}` };

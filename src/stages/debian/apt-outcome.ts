@@ -42,7 +42,7 @@ export async function tolerateAptHookFailure(
 export const aptHookFailureAdvice = 'correct or remove that hook in /etc/apt/apt.conf.d';
 
 /** Records a warning unless the run already has the same warning. Duplicates can occur because a resumed step reads the same log again. */
-async function warnOnce(machine: string, { what, fix }: AptWarning, context: RunContext): Promise<void> {
-  if (context.state().warnings.some((warning) => warning.subject === machine && warning.what === what)) return;
-  await context.record({ type: 'warned', subject: machine, what, next: `on ${machine}: ${fix}` });
+async function warnOnce(machine: string, { what: headline, fix }: AptWarning, context: RunContext): Promise<void> {
+  if (context.state().warnings.some((warning) => warning.subject === machine && warning.headline === headline)) return;
+  await context.record({ type: 'warned', subject: machine, headline, advice: `on ${machine}: ${fix}` });
 }

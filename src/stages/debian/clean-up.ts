@@ -78,7 +78,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
     const state = await readSystemdJobState(shell, unit);
     switch (state.kind) {
       case 'working':
-        return { yes: false, seen: `${unit} is still running on ${node}` };
+        return { yes: false, evidence: `${unit} is still running on ${node}` };
       case 'failed': {
         const isDone = await tolerateAptHookFailure(
           node,
@@ -101,7 +101,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, seen) => buildCleanUpPause(node, seen, hostKind),
+  onTimeout: ({ node }, evidence) => buildCleanUpPause(node, evidence, hostKind),
 });
 
 async function selectUnneededPackages(
@@ -137,7 +137,7 @@ async function cleanAptCache(node: string, context: RunContext): Promise<void> {
     await runCommandOrThrow(getHostShell(context, node), aptAutocleanCommand());
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
-    await context.record({ type: 'warned', subject: node, what: `could not clean apt's download cache: ${error.message}`, next: '' });
+    await context.record({ type: 'warned', subject: node, headline: `could not clean apt's download cache: ${error.message}`, advice: '' });
   }
 }
 
@@ -149,14 +149,14 @@ async function verifyPackagesRemoved(
   context: RunContext,
 ): Promise<StepProbeResult> {
   const { audit, installed } = await runQueries(getHostShell(context, node), { audit: dpkgAuditQuery, installed: installedPackagesQuery });
-  if (!audit.known) return { yes: false, seen: audit.why };
-  if (!installed.known) return { yes: false, seen: installed.why };
+  if (!audit.known) return { yes: false, evidence: audit.why };
+  if (!installed.known) return { yes: false, evidence: installed.why };
   const left = removes.filter((name) => installed.value[name.replace(/:.*/s, '')] !== undefined);
-  if (left.length > 0) return { yes: false, seen: `still installed: ${left.join(', ')}`, again: true };
+  if (left.length > 0) return { yes: false, evidence: `still installed: ${left.join(', ')}`, again: true };
   if (removes.length > 0 && wasDpkgBusyDuringAudit(audit.value))
     return {
       yes: false,
-      seen: `dpkg on ${node} is locked by another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
+      evidence: `dpkg on ${node} is locked by another process that is working on ${listPackagesInDpkgAudit(audit.value).join(', ')}`,
     };
   if (removes.length > 0 && audit.value !== '') throw buildCleanUpPause(node, formatDpkgAudit(audit.value), hostKind);
   const kept = keeps.length === 0 ? [] : [`kept ${keeps.join(', ')}`];
@@ -167,12 +167,12 @@ async function verifyPackagesRemoved(
   return detail === '' ? { yes: true } : { yes: true, detail };
 }
 
-function buildCleanUpPause(node: string, seen: string, hostKind: CleanUpHostKind): PauseError {
+function buildCleanUpPause(node: string, evidence: string, hostKind: CleanUpHostKind): PauseError {
   const byHand = 'dpkg --audit; apt-get autoremove';
   return new PauseError('clean-up.failed', {
-    what: `${node} is patched, but its unused packages could not be removed`,
-    seen,
-    next:
+    headline: `${node} is patched, but its unused packages could not be removed`,
+    evidence,
+    advice:
       hostKind === 'node'
         ? `on ${node}: ${byHand}; then: proxroll resume; or set clean_up: none`
         : `on that machine: ${byHand}; or set guests: { clean_up: none }`,

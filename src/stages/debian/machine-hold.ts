@@ -19,8 +19,8 @@ export function assertMachineNotOnHold(node: string, files: QueryResult<readonly
   const { path } = hold;
   const words = formatHoldSummary(hold.text);
   throw new PauseError('check.blocked', {
-    what: `${node} was put on hold while it was being patched`,
-    seen: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
-    next: (retry) => `${formatReleaseHoldHint(node, path)}; then: ${retry}`,
+    headline: `${node} was put on hold while it was being patched`,
+    evidence: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
+    advice: (retry) => `${formatReleaseHoldHint(node, path)}; then: ${retry}`,
   });
 }

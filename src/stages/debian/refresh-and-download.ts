@@ -22,12 +22,12 @@ export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: Jo
       `apt-get update failed on ${step.node}`,
       () => onEnd?.(step, context),
     ),
-  onTimeout: ({ node }, seen, next = `on ${node}: apt-get update, then`) => ({
+  onTimeout: ({ node }, evidence, advice = `on ${node}: apt-get update, then`) => ({
     code: 'refresh.failed',
     reason: {
-      what: `the package lists of ${node} could not be refreshed`,
-      seen,
-      next: (retry) => `${next}: ${retry}`,
+      headline: `the package lists of ${node} could not be refreshed`,
+      evidence,
+      advice: (retry) => `${advice}: ${retry}`,
     },
   }),
 });
@@ -44,12 +44,12 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadP
       `the packages for ${step.node} could not be downloaded`,
       () => onEnd(step, context),
     ),
-  onTimeout: ({ node }, seen, next = `check the connection from ${node} to its repositories, then`) => ({
+  onTimeout: ({ node }, evidence, advice = `check the connection from ${node} to its repositories, then`) => ({
     code: 'fetch.failed',
     reason: {
-      what: `timed out while downloading the packages for ${node}`,
-      seen,
-      next: (retry) => `${next}: ${retry}`,
+      headline: `timed out while downloading the packages for ${node}`,
+      evidence,
+      advice: (retry) => `${advice}: ${retry}`,
     },
   }),
 });
@@ -60,16 +60,16 @@ async function checkRepeatableJob(
   unit: string,
   context: RunContext,
   code: PauseCode,
-  what: string,
+  headline: string,
   onEnd: () => void,
 ): Promise<StepProbeResult> {
   const shell = getHostShell(context, node);
   const state = await pollSystemdJob(shell, unit, context);
   switch (state.kind) {
     case 'absent':
-      return { yes: false, seen: `${unit} is not running on ${node}`, again: true };
+      return { yes: false, evidence: `${unit} is not running on ${node}`, again: true };
     case 'working':
-      return { yes: false, seen: `${unit} is still running on ${node}` };
+      return { yes: false, evidence: `${unit} is still running on ${node}` };
     case 'succeeded':
       onEnd();
       await removeSystemdJob(shell, unit, 'succeeded');
@@ -88,7 +88,7 @@ async function checkRepeatableJob(
               : failure.kind === 'renamed'
                 ? `if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
                 : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
-      throw new PauseError(code, { what, seen: state.cause, next: (retry) => `${next}; then: ${retry}` });
+      throw new PauseError(code, { headline, evidence: state.cause, advice: (retry) => `${next}; then: ${retry}` });
     }
     default:
       return state satisfies never;

@@ -139,8 +139,8 @@ export function buildPackageLockRetryResult(tool: 'apt' | 'dpkg', node: string, 
 export function buildPackageLockWaitResult(tool: 'apt' | 'dpkg', node: string, by: string): Extract<StepProbeResult, { yes: false }> {
   return {
     yes: false,
-    seen: `${tool} on ${node} is locked by ${by}`,
-    next: `check that process on ${node} and wait for it to finish; then`,
+    evidence: `${tool} on ${node} is locked by ${by}`,
+    advice: `check that process on ${node} and wait for it to finish; then`,
   };
 }
 
@@ -152,8 +152,8 @@ export function buildPackageLockWaitResult(tool: 'apt' | 'dpkg', node: string, b
 export function buildJobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
   return {
     yes: false,
-    seen: detail ?? `${unit} is still running on ${node}`,
-    next: `the job keeps running (watch it on ${node} with journalctl -fu ${unit}); to keep waiting for it`,
+    evidence: detail ?? `${unit} is still running on ${node}`,
+    advice: `the job keeps running (watch it on ${node} with journalctl -fu ${unit}); to keep waiting for it`,
   };
 }
 

@@ -92,9 +92,9 @@ export const createAptUpgradeHandler = (
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
-        what: `dpkg on ${node} has partially installed packages, so the upgrade cannot continue`,
-        seen: formatDpkgAudit(unfinished),
-        next: (retry) => `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
+        headline: `dpkg on ${node} has partially installed packages, so the upgrade cannot continue`,
+        evidence: formatDpkgAudit(unfinished),
+        advice: (retry) => `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
       });
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // The node may have rebooted since it was drained.
@@ -155,8 +155,8 @@ export const createAptUpgradeHandler = (
         if (state.killed && remembered.whole && context.runtime.config.repair_dpkg !== 'never')
           return {
             yes: false,
-            seen: `the upgrade of ${step.node} was killed: ${state.cause}`,
-            next: formatInterruptionAdvice(step.node),
+            evidence: `the upgrade of ${step.node} was killed: ${state.cause}`,
+            advice: formatInterruptionAdvice(step.node),
             again: true,
           };
         const fix =
@@ -164,9 +164,9 @@ export const createAptUpgradeHandler = (
             ? formatDpkgRepairCommands('')
             : `${aptHookFailureAdvice}; ${formatDpkgRepairCommands('')}`;
         throw new PauseError('upgrade.failed', {
-          what: `apt-get dist-upgrade failed on ${step.node}`,
-          seen: state.cause,
-          next: (retry) =>
+          headline: `apt-get dist-upgrade failed on ${step.node}`,
+          evidence: state.cause,
+          advice: (retry) =>
             `on ${step.node}: ${fix}; the full log is ${buildMachineLogFileName('upgrade', step.node)} in the run directory; then: ${retry}`,
         });
       }
@@ -174,9 +174,9 @@ export const createAptUpgradeHandler = (
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, seen, next = `make ${node} reachable again, using its console if necessary, then`) => ({
+  onTimeout: ({ node }, evidence, advice = `make ${node} reachable again, using its console if necessary, then`) => ({
     code: 'upgrade.deadline',
-    reason: { what: `the upgrade of ${node} did not finish in time`, seen, next: (retry) => `${next}: ${retry}` },
+    reason: { headline: `the upgrade of ${node} did not finish in time`, evidence, advice: (retry) => `${advice}: ${retry}` },
   }),
 });
 
@@ -193,7 +193,12 @@ export async function admitChangedPackages(
   const { added } = diffPackageSets(set, now);
   const needsChecks = needsPlanningChecks(set, now);
   if (!needsChecks && mayInstallOtherPackages(context.state(), context.runtime.config))
-    return context.record({ type: 'warned', subject: node, what: `the available updates differ from the plan; added: ${added}`, next: '' });
+    return context.record({
+      type: 'warned',
+      subject: node,
+      headline: `the available updates differ from the plan; added: ${added}`,
+      advice: '',
+    });
   const { plan } = context.state();
   const machine = plan?.machines?.find((machinePlan) => machinePlan.node === node);
   // A step keeps its original packages when the operator accepts further ones for its machine.
@@ -205,9 +210,9 @@ export async function admitChangedPackages(
       context,
     );
   throw new PauseError('plan.moved', {
-    what: `the pending updates on ${node} have changed since the plan was made`,
-    seen: `added: ${added}`,
-    next: `${machine === undefined ? 'run proxroll cancel, then ' : ''}start a new run, which will include the current updates`,
+    headline: `the pending updates on ${node} have changed since the plan was made`,
+    evidence: `added: ${added}`,
+    advice: `${machine === undefined ? 'run proxroll cancel, then ' : ''}start a new run, which will include the current updates`,
   });
 }
 

@@ -58,8 +58,8 @@ export async function verifyUpgrade(
     installed: installedPackagesQuery,
     kept: unmergedConffilesQuery,
   });
-  if (!audit.known) return { yes: false, seen: audit.why };
-  if (!installed.known) return { yes: false, seen: installed.why };
+  if (!audit.known) return { yes: false, evidence: audit.why };
+  if (!installed.known) return { yes: false, evidence: installed.why };
   if (wasDpkgBusyDuringAudit(audit.value))
     return buildPackageLockWaitResult(
       'dpkg',
@@ -71,7 +71,7 @@ export async function verifyUpgrade(
     await warnAboutKeptConffiles(node, remembered, kept, context);
     return { yes: true, detail: pluralize(set.changes.length, 'package') };
   }
-  const seen = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
+  const evidence = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
   if (unit !== 'succeeded' && audit.value === '')
     assertNotRebooted(
       node,
@@ -83,21 +83,21 @@ export async function verifyUpgrade(
     const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
-      seen: `dpkg on ${node} was interrupted while processing ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
-      next: formatInterruptionAdvice(node),
+      evidence: `dpkg on ${node} was interrupted while processing ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
+      advice: formatInterruptionAdvice(node),
       again: true,
     };
   }
   // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
-  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
+  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, evidence, again: true };
   const held = await listHeldPackages(missing, node, context);
   throw new PauseError('upgrade.incomplete', {
-    what:
+    headline:
       unit !== 'succeeded'
         ? `the upgrade of ${node} was interrupted`
         : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
-    seen,
-    next: (retry) =>
+    evidence,
+    advice: (retry) =>
       `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: ${retry}`,
   });
 }
@@ -131,8 +131,8 @@ async function warnAboutKeptConffiles(
   await context.record({
     type: 'warned',
     subject: node,
-    what: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
-    next: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
+    headline: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
+    advice: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
   });
 }
 
@@ -145,9 +145,9 @@ async function warnAboutKeptConffiles(
 export function assertNotRebooted(node: string, expectedBootId: string | undefined, bootId: string, missing: string): void {
   if (expectedBootId === undefined || bootId === expectedBootId) return;
   throw new PauseError('upgrade.incomplete', {
-    what: `${node} rebooted before its upgrade finished`,
-    seen: `its boot ID has changed; ${missing}`,
-    next: (retry) =>
+    headline: `${node} rebooted before its upgrade finished`,
+    evidence: `its boot ID has changed; ${missing}`,
+    advice: (retry) =>
       `find out why ${node} went down, then: ${retry}; any guests that started at boot will be evacuated again before the upgrade continues`,
   });
 }

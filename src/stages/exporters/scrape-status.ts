@@ -100,6 +100,6 @@ export async function readPrometheusTargets({ config, logins, ports }: Runtime):
     return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
-    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, lift: error.next };
+    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, lift: error.advice };
   }
 }

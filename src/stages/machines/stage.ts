@@ -50,9 +50,9 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
       const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
-          what: `${step.node} was not restarted, because it might be unreachable afterwards`,
-          seen: `udev would rename the network interface ${lost.join(', ')}`,
-          next: "fix the machine's network configuration, then restart the machine manually",
+          headline: `${step.node} was not restarted, because it might be unreachable afterwards`,
+          evidence: `udev would rename the network interface ${lost.join(', ')}`,
+          advice: "fix the machine's network configuration, then restart the machine manually",
         });
       await restart.run(step, memo, context);
     },

@@ -16,7 +16,7 @@ export function createCachingResourceLoader(
   async function load(ticket: string, from: string): ReturnType<ClusterResourceLoader> {
     const atMs = clock.elapsed();
     const result = await sendAction({ ticket, from, wish: { wish: 'resources' } });
-    if (!('resources' in result)) return { unavailable: 'refused' in result ? `${result.refused}; ${result.next}` : 'unexpected answer' };
+    if (!('resources' in result)) return { unavailable: 'refused' in result ? `${result.refused}; ${result.advice}` : 'unexpected answer' };
     cached = { atMs, resources: result.resources };
     return result.resources;
   }

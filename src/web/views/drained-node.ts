@@ -34,10 +34,10 @@ export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: nu
     context: `${cluster}, drained since ${formatDateTime(sinceMs)} (${formatAge(sinceMs, nowMs)})`,
     title: hasProblem ? `${node} is still drained` : `${node} is drained and safe to work on`,
   })}
-    ${hasProblem ? markup`<p><b>${toSentence(paused?.what)}</b></p>` : emptyHtml}
-    <p>As of ${formatDateTime(paused?.atMs ?? sinceMs)}: ${paused?.seen ?? ''}</p>
+    ${hasProblem ? markup`<p><b>${toSentence(paused?.headline)}</b></p>` : emptyHtml}
+    <p>As of ${formatDateTime(paused?.atMs ?? sinceMs)}: ${paused?.evidence ?? ''}</p>
     ${paused?.votes === undefined ? emptyHtml : markup`<p class="soft">Quorum: ${formatQuorumStatus(paused.votes, paused.code)}</p>`}
-    <p class="advice">${hasProblem ? toSentence(paused?.next) : markup`When your work is done, run <code>${formatUndrainCommand(node)}</code> on ${ownNode}.`}</p>
+    <p class="advice">${hasProblem ? toSentence(paused?.advice) : markup`When your work is done, run <code>${formatUndrainCommand(node)}</code> on ${ownNode}.`}</p>
     ${renderTiles('phrases', tiles)}`;
 }
 

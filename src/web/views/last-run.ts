@@ -52,7 +52,7 @@ function summarizeRun(state: RunState, { cache }: WebUiStoredData) {
     downtime: formatGuestDowntimes(state),
     followUps: [
       ...(refused === undefined ? [] : [capitalizeSentence(refused)]),
-      ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
+      ...warnings.map(({ subject, headline, advice }) => `${subject}: ${headline}${advice === '' ? '' : `; next: ${advice}`}`),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
       ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => text),
     ],

@@ -87,11 +87,11 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
   if (groups.length === 0) return emptyHtml;
   return markup`${title === '' ? emptyHtml : markup`<h2>${title}</h2>`}
     <ul class="machines">${groups.map(([finding, ...similar]) => {
-      const { seen, next, fixes, severity } = finding;
-      const advice = fixes ?? (next === '' ? [] : [{ how: next }]);
+      const { evidence, advice, fixes, severity } = finding;
+      const suggestions = fixes ?? (advice === '' ? [] : [{ how: advice }]);
       return markup`<li class="${severity === 'warning' ? 'waiting' : 'left'}"><b>${capitalizeSentence(formatFindingTitle(finding))}</b>
-        ${seen === '' ? emptyHtml : markup`<p>${seen}</p>`}
-        ${advice.map(({ how, lines = [] }) => markup`<p class="advice">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
+        ${evidence === '' ? emptyHtml : markup`<p>${evidence}</p>`}
+        ${suggestions.map(({ how, lines = [] }) => markup`<p class="advice">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
         ${similar.length === 0 ? emptyHtml : markup`<p class="soft">Also affects: ${similar.map(({ subject }) => subject).join(', ')}</p>`}</li>`;
     })}</ul>`;
 }
@@ -157,6 +157,7 @@ function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { nodePlans }: 
 
 function renderRehearsalResult({ node, result }: NonNullable<WebUiViewData['rehearsal']>): SafeHtml {
   if (result === undefined) return markup`<p class="note live" data-pending>Rehearsing a run in which ${node} does not come back.</p>`;
-  const texts = 'refused' in result ? [result.refused, result.seen ?? '', result.next] : 'said' in result ? result.said.split('\n') : [];
+  const texts =
+    'refused' in result ? [result.refused, result.evidence ?? '', result.advice] : 'said' in result ? result.said.split('\n') : [];
   return renderNote('warn', `If ${node} does not come back`, ...texts);
 }

@@ -109,7 +109,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
 
 function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMap, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
   const { state } = run;
-  const { what, seen, next, atMs, by, code } = pause;
+  const { headline, evidence, advice, atMs, by, code } = pause;
   const wasRequested = code === 'asked';
   const isProblem = !wasRequested && describePauseWaitCondition(code) === 'you';
   const outages = summarizeOutages(`Down as of ${formatTimeOfDay(atMs)}`, map, state);
@@ -117,10 +117,10 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
     tone: isProblem ? 'bad' : 'warn',
     status: isProblem ? 'action needed' : 'paused',
     context: `${state.cluster}, paused since ${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}`,
-    title: wasRequested ? 'The run is paused' : toSentence(what, run),
+    title: wasRequested ? 'The run is paused' : toSentence(headline, run),
     buttons: renderButtons(viewer, createResumeButton(state, pause, data), createCancelButton(state)),
   })}
-    ${wasRequested ? emptyHtml : markup`<p>${toSentence(seen, run)}</p><p class="advice">${toSentence(next, run)}</p>`}
+    ${wasRequested ? emptyHtml : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${toSentence(advice, run)}</p>`}
     ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}`;
 }
 

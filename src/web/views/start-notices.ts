@@ -42,7 +42,7 @@ function renderRequest(data: WebUiViewData): SafeHtml {
   if (request === undefined) return emptyHtml;
   const { action, sinceMs, by, refusal } = request;
   const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
-  if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.seen, refusal.next, origin);
+  if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, refusal.advice, origin);
   if (isCheckRunning(data)) return markup`<p class="note live" data-pending><b>Checking for updates&hellip;</b> ${origin}</p>`;
   if (isRunStarting(data))
     return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The cluster is being checked, and the run will appear on the overview. ${origin}</p>`;
@@ -69,8 +69,8 @@ function renderLastStart({ rootFacts, stored, isServiceActive }: WebUiViewData):
   const groups = groupSimilarFindings(findings);
   return markup`<div class="note ${isWaiting ? 'warn' : 'bad'}"><b>${subject} ${outcome}</b><ul>${groups
     .slice(0, maxListedFindings)
-    .map(([{ subject: machine, what, seen, next }, ...similar]) => {
+    .map(([{ subject: machine, headline, evidence, advice }, ...similar]) => {
       const machines = machine === 'cluster' ? '' : `${machine}${similar.length === 0 ? '' : ` and ${similar.length} more`}: `;
-      return markup`<li>${capitalizeSentence(`${machines}${what}`, [machine])} <small>${[seen, next].filter(Boolean).join('; ')}</small></li>`;
+      return markup`<li>${capitalizeSentence(`${machines}${headline}`, [machine])} <small>${[evidence, advice].filter(Boolean).join('; ')}</small></li>`;
     })}</ul>${groups.length > maxListedFindings ? markup`<p>And ${groups.length - maxListedFindings} more.</p>` : emptyHtml}</div>`;
 }

@@ -6,6 +6,7 @@ import type { WebUiRootOnlyData, WebUiAction, WebUiActionResult } from '../../..
 import { readInventory } from '../../../src/engine/inventory/inventory-file.ts';
 import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
+import { fromStored, webUiResultLayout } from '../../../src/model/stored-names.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
 import { createPausingService } from '../pausing-service.ts';
@@ -54,7 +55,7 @@ for (const wish of all)
         environment: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
       });
       assert.equal(exit, 0);
-      return JSON.parse(out) as WebUiActionResult;
+      return fromStored(JSON.parse(out), webUiResultLayout) as WebUiActionResult;
     };
     for (const kind of ['none', 'half', 'over', 'refused'] as const)
       assert.equal(refusal(await ask({ kind })), 'Proxmox VE did not accept your login');
@@ -98,15 +99,15 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   const plan = await lookedAt(service);
   const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
   const assertRefused = async (action: WebUiAction) => {
-    for (const [acl, seen] of [
+    for (const [acl, evidence] of [
       [{ '/nodes/pve2': noAccess }, 'the action requires Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
       [{ '/vms/101': noAccess }, 'the action requires VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
       [{ '/vms/101': auditor }, 'the action requires VM.PowerMgmt, VM.Migrate on /vms/101'],
     ] as const)
       assert.deepEqual(await service.wishes(action, { ...allowed, ...acl }), {
         refused: 'anna@pam does not have permission for this action',
-        seen,
-        next: 'ask an administrator',
+        evidence,
+        advice: 'ask an administrator',
       });
   };
   await assertRefused({ wish: 'approve', plan });
@@ -124,8 +125,8 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   await assertRefused({ wish: 'cancel', run });
   assert.deepEqual(await service.wishes({ ...resume, pausedAtMs: 1 }, allowed), {
     refused: 'proxroll refused the request',
-    seen: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
-    next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+    evidence: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
+    advice: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
   });
   assert.deepEqual(await service.wishes(resume, allowed), { said: 'The run continues' });
   await service.ends();
@@ -183,7 +184,7 @@ test('starts nothing for an outdated plan', async () => {
   await service.calls(['hold', 'pve3']);
   const answer = await service.wishes({ wish: 'start', plan });
   assert.equal(refusal(answer), `plan ${plan} is out of date, so nothing was started`);
-  assert.equal('next' in answer && answer.next, 'review the new plan, then start it');
+  assert.equal('advice' in answer && answer.advice, 'review the new plan, then start it');
   assert.equal(service.log, '');
 });
 

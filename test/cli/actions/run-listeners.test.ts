@@ -15,7 +15,13 @@ const pausedThen: readonly TimedEvent[] = [
   ...untilReboot.filter(([seconds]) => seconds <= 20),
   [
     600,
-    { type: 'run.paused', code: 'drain.deadline', what: 'pve2 could not be emptied in time', seen: 'still there: ct 200', next: 'look' },
+    {
+      type: 'run.paused',
+      code: 'drain.deadline',
+      headline: 'pve2 could not be emptied in time',
+      evidence: 'still there: ct 200',
+      advice: 'look',
+    },
   ],
   [608, { type: 'change.reverted', change: { kind: 'ha-maintenance', node: 'pve2' } }],
 ];

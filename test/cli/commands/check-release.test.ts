@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
+import { commandOutputLayout, fromStored } from '../../../src/model/stored-names.ts';
 import type { ReleaseAssessment } from '../../../src/stages/pve/release-upgrade/assess.ts';
 import { buildPve8to9Report } from '../../stages/pve/clients/release-upgrade/pve8to9-reports.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
@@ -30,13 +31,13 @@ function writeFile(program: SimulatedProgram, path: string, text: string, nodes 
 async function check(program: SimulatedProgram, ...args: readonly string[]): Promise<ReleaseAssessment> {
   const { exit, out, err } = await program.calls(['check', '--release', '9', '--json', ...args]);
   assert.notEqual(out, '', err);
-  const assessment = JSON.parse(out) as ReleaseAssessment;
+  const assessment = fromStored(JSON.parse(out), commandOutputLayout) as ReleaseAssessment;
   assert.equal(exit, assessment.blocked ? 3 : 0);
   return assessment;
 }
 
 function listTitles({ findings }: { readonly findings: readonly Finding[] }): readonly string[] {
-  return findings.map(({ severity, check: name, what }) => `${severity} ${name}: ${what}`);
+  return findings.map(({ severity, check: name, headline }) => `${severity} ${name}: ${headline}`);
 }
 
 const sources = 'deb http://deb.debian.org/debian bookworm main\ndeb http://download.proxmox.com/debian/pve bookworm pve-no-subscription\n';
@@ -279,7 +280,7 @@ test('blocks while updates of Proxmox VE 8 are pending', async () => {
 test('requires Ceph 19.2 first, and tells the order', async () => {
   const { findings } = await check(await createCluster({ nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2] } } }));
   assert.deepEqual(listTitles({ findings }), ['blocker release-ceph: pve1, pve2 and pve3: Ceph must be upgraded to 19.2 (Squid) first']);
-  assert.match(findings[0]?.next ?? '', /restart all monitors.*managers.*OSDs/);
+  assert.match(findings[0]?.advice ?? '', /restart all monitors.*managers.*OSDs/);
 });
 
 test('blocks on a node that cannot be reached, and on an excluded one', async () => {
@@ -437,6 +438,6 @@ test('replaces the systemd-boot meta package between the upgrade and the check',
 test('an ordinary check points to the release check', async () => {
   const pending = [{ name: 'pve-manager', to: '9.0.10' }];
   const program = await createCluster({ due: ['pve2'], nodes: { pve2: { pending } } });
-  const { findings } = JSON.parse((await program.calls(['check', '--json'])).out) as ReleaseAssessment;
-  assert.match(findings.find(({ check: name }) => name === 'packages')?.next ?? '', /proxroll check --release 9$/);
+  const { findings } = fromStored(JSON.parse((await program.calls(['check', '--json'])).out), commandOutputLayout) as ReleaseAssessment;
+  assert.match(findings.find(({ check: name }) => name === 'packages')?.advice ?? '', /proxroll check --release 9$/);
 });

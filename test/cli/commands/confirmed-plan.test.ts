@@ -38,7 +38,7 @@ function getLastPause(events: readonly RunEvent[]): Extract<RunEvent, { type: 'r
 }
 
 function getAdvisedResume(events: readonly RunEvent[]): readonly string[] {
-  const [, command] = /proxroll (resume --accept plan\/\w+)/.exec(getLastPause(events).next) ?? [];
+  const [, command] = /proxroll (resume --accept plan\/\w+)/.exec(getLastPause(events).advice) ?? [];
   assert(command !== undefined, 'the pause offers nothing to accept');
   return command.split(' ');
 }
@@ -107,10 +107,10 @@ for (const argv of [['run'], ['drain', 'pve2']])
       argv,
       confirmAfter(() => (program.config = shutDown102)),
     );
-    const { code, seen, next } = getLastPause(program.events);
+    const { code, evidence, advice } = getLastPause(program.events);
     assert.equal(code, 'plan.moved');
-    assert.match(seen, /new: pve2: vm 102 \(db\): shutdown/);
-    assert.match(next, new RegExp(`^proxroll cancel;.* then: proxroll ${argv.join(' ')}`));
+    assert.match(evidence, /new: pve2: vm 102 \(db\): shutdown/);
+    assert.match(advice, new RegExp(`^proxroll cancel;.* then: proxroll ${argv.join(' ')}`));
     assert.equal(wasStopped(program.events, 102), false);
   });
 
@@ -128,9 +128,9 @@ test('a confirmed run shuts down a further guest only after --accept', async () 
   program.config = shutDown102;
   for (let attempt = 0; attempt < 2; attempt++) {
     await runToEnd(program, ['resume']);
-    const { code, what, seen } = getLastPause(program.events);
+    const { code, headline, evidence } = getLastPause(program.events);
     assert.deepEqual(
-      [code, what, seen],
+      [code, headline, evidence],
       ['plan.moved', 'the run would now do more than its plan announced', 'pve2: shuts down vm 102 (db)'],
     );
   }
@@ -163,7 +163,7 @@ test('an upgraded node is finished after --accept if its reboot would shut down 
   await runToEnd(program, ['run'], confirmAfter());
   program.config = shutDown102;
   await runToEnd(program, ['resume']);
-  assert.equal(getLastPause(program.events).seen, 'pve2: shuts down vm 102 (db)');
+  assert.equal(getLastPause(program.events).evidence, 'pve2: shuts down vm 102 (db)');
   assert.deepEqual([program.world.node('pve2').apt.pending, wasStopped(program.events, 102)], [[], false]);
   await runToEnd(program, getAdvisedResume(program.events));
   assert.equal(program.events.at(-1)?.type, 'run.finished');
@@ -181,9 +181,9 @@ test('packages that appear during the drain are installed after --accept', async
     apt.pending.push(...apt.unseen.splice(0));
   };
   await runToEnd(program, ['run'], confirmAfter());
-  const { what, seen } = getLastPause(program.events);
+  const { headline, evidence } = getLastPause(program.events);
   assert.deepEqual(
-    [what, seen],
+    [headline, evidence],
     ['the pending updates on pve2 have changed since the plan was made', 'added: nano=8.4-2; no longer pending: none'],
   );
   await runToEnd(program, getAdvisedResume(program.events));

@@ -57,5 +57,5 @@ for (const [name, expected] of Object.entries(layouts))
     });
     assert.equal(found.length, expected.lacking === undefined ? 0 : 1);
     if (expected.lacking !== undefined) assert.equal(found[0]?.severity, expected.gone === true ? 'warning' : 'blocker');
-    for (const uuid of expected.lacking ?? []) assert.match(found[0]?.seen ?? '', new RegExp(uuid));
+    for (const uuid of expected.lacking ?? []) assert.match(found[0]?.evidence ?? '', new RegExp(uuid));
   });

@@ -62,7 +62,7 @@ test('reports VMs on an old QEMU and daemons on old binaries as separate finding
   };
   const found = runCheck('replaced-programs', { cluster: clusterState({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
   assert.deepEqual(
-    found.map(({ severity, what, seen }) => [severity, what, seen]),
+    found.map(({ severity, headline, evidence }) => [severity, headline, evidence]),
     [
       ['info', '1 VM on pve2 runs an older QEMU version than the one installed', 'vm 101; migrate a VM to use the new version'],
       [
@@ -78,7 +78,7 @@ test('does not advise migrating a VM when there is no other node', () => {
   const facts = { staleProcesses: knownValue(parsed(replacedExecutableProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
   const [qemu] = runCheck('replaced-programs', { cluster: clusterState({ membership: lone, nodes: [node('pve1', { facts })] }) });
-  assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
+  assert.equal(qemu?.evidence, 'vm 101; stop and start a VM to use the new version');
 });
 
 test('lists installation times without the architecture suffix', () => {

@@ -15,7 +15,7 @@ const began: RunEvent & { type: 'run.began' } = {
   cluster: 'prod',
   only: [],
 };
-const warned = (what: string): RunEvent => ({ type: 'warned', subject: 'pve1', what, next: '' });
+const warned = (headline: string): RunEvent => ({ type: 'warned', subject: 'pve1', headline, advice: '' });
 
 async function written(events: readonly RunEvent[]): Promise<string> {
   const clock = new VirtualClock();
@@ -35,7 +35,7 @@ test('chains concurrently recorded events in the order of the calls', async () =
     [0, 1, 2, 3],
   );
   assert.deepEqual(
-    state.warnings.map((warning) => warning.what),
+    state.warnings.map((warning) => warning.headline),
     ['a', 'b', 'c'],
   );
 });
@@ -91,7 +91,7 @@ test('continues a journal after an incomplete line as if that line did not exist
   );
   const { state } = parseJournal(run, disk.files.get(getJournalPath(run)) ?? '');
   assert.deepEqual(
-    state.warnings.map((warning) => warning.what),
+    state.warnings.map((warning) => warning.headline),
     ['a', 'b'],
   );
 });
@@ -111,7 +111,7 @@ test('leaves an event out of the state if it could not be written', async () => 
   );
   const { state } = parseJournal(run, disk.files.get(getJournalPath(run)) ?? '');
   assert.deepEqual(
-    state.warnings.map((warning) => warning.what),
+    state.warnings.map((warning) => warning.headline),
     ['kept'],
   );
 });

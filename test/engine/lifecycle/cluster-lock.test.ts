@@ -26,7 +26,7 @@ function cluster() {
   };
   const take = async (node: string, run: string) => {
     const runtime = runtimeOf(node);
-    const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '', onLongWait: () => Promise.resolve() };
+    const wait = { timeoutMs: 0, stop: new AbortController().signal, advice: '', onLongWait: () => Promise.resolve() };
     return acquireClusterLock(runtime, await discoverCluster(runtime), { run }, wait);
   };
   return { clock, world, take, runtimeOf };
@@ -117,7 +117,7 @@ for (const ending of ['finished', 'abandoned'] as const)
 
 test('does not take the unrefreshed lock of a drain that began after the cluster was read', async () => {
   const { clock, runtimeOf } = cluster();
-  const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '' };
+  const wait = { timeoutMs: 0, stop: new AbortController().signal, advice: '' };
   const [late, draining] = [runtimeOf('pve3'), runtimeOf('pve1')];
   await clock.drive(
     (async () => {

@@ -46,9 +46,9 @@ test('warns of other packages, and journals everything else that a revision adds
   const harness = await createRun(node(), {}, { moved_packages: 'go-on' });
   const revised = node({ ...withRemoval, disrupts: [dns] });
   await harness.drive(admitRevisedPlan(revised, harness.context));
-  const what = 'the available updates differ from the plan; added: -libold1; no longer pending: none';
+  const headline = 'the available updates differ from the plan; added: -libold1; no longer pending: none';
   assert.deepEqual(harness.events, [
-    { type: 'warned', subject: 'pve2', what, next: '' },
+    { type: 'warned', subject: 'pve2', headline, advice: '' },
     { type: 'plan.revised', plan: revised, added: ['pve2: restarts ct 120 (dns)'] },
   ]);
 });
@@ -56,14 +56,14 @@ test('warns of other packages, and journals everything else that a revision adds
 test('a pause shows every difference, offers its id and leaves the plan as it is', async () => {
   const harness = await createRun(node(), bound);
   const { code, reason } = await harness.driveToPause(admitRevisedPlan(node({ ...withRemoval, disrupts: [dns] }), harness.context));
-  const seen = 'pve2: added: -libold1; no longer pending: none; pve2: restarts ct 120 (dns)';
+  const evidence = 'pve2: added: -libold1; no longer pending: none; pve2: restarts ct 120 (dns)';
   const id = reason.acceptable?.[0]?.id;
   assert.equal(code, 'plan.moved');
   assert.deepEqual(reason, {
-    what: 'the run would now do more than its plan announced',
-    seen,
-    next: `to continue with these changes: proxroll resume --accept ${id}; or end the run: proxroll cancel`,
-    acceptable: [{ id, subject: 'plan', what: seen }],
+    headline: 'the run would now do more than its plan announced',
+    evidence,
+    advice: `to continue with these changes: proxroll resume --accept ${id}; or end the run: proxroll cancel`,
+    acceptable: [{ id, subject: 'plan', headline: evidence }],
   });
   assert.deepEqual(harness.events, []);
 });
@@ -71,9 +71,9 @@ test('a pause shows every difference, offers its id and leaves the plan as it is
 test('a pause for a withdrawn update also names moved_packages', async () => {
   const harness = await createRun(node());
   const { reason } = await harness.driveToPause(admitRevisedPlan(node({ set: buildPackageSet({ changes: [] }) }), harness.context, 'pve2'));
-  assert.equal(reason.what, 'the pending updates on pve2 have changed since the plan was made');
-  assert.equal(reason.seen, 'added: none; no longer pending: nano=8.4-2');
-  assert.match(reason.next, /set "moved_packages: go-on", then: proxroll resume; or end the run/);
+  assert.equal(reason.headline, 'the pending updates on pve2 have changed since the plan was made');
+  assert.equal(reason.evidence, 'added: none; no longer pending: nano=8.4-2');
+  assert.match(reason.advice, /set "moved_packages: go-on", then: proxroll resume; or end the run/);
 });
 
 test('journals that a guest which was to migrate live is now shut down, and the hook that this runs', async () => {
@@ -83,7 +83,7 @@ test('journals that a guest which was to migrate live is now shut down, and the 
   assert.deepEqual(plain.listEvents('plan.revised')[0]?.added, ['pve2: shuts down vm 102 (db)']);
   const hooked = await createRun(node({ disrupts: [ca, dns] }), bound, { hooks: { note: { for: 'nodes', before: '/bin/note' } } });
   const { reason } = await hooked.driveToPause(admitNodeSteps('pve2', [drain], hooked.context.getClusterState(), hooked.context));
-  assert.equal(reason.seen, 'hook note: runs around pve2; before: /bin/note');
+  assert.equal(reason.evidence, 'hook note: runs around pve2; before: /bin/note');
 });
 
 test('admits the configured hooks for the run and for the unfinished machines that the plan names', async () => {
@@ -120,7 +120,7 @@ test('a bound run restarts only the Ceph daemons that its plan or a planned rebo
   const harness = await createRun(node({ steps: [restart('2')] }), bound);
   await harness.drive(admitCephRestarts([restart('2')], harness.context));
   const { reason } = await harness.driveToPause(admitCephRestarts([restart('2', '3')], harness.context));
-  assert.equal(reason.seen, 'pve2: restarts the Ceph daemon osd.3');
+  assert.equal(reason.evidence, 'pve2: restarts the Ceph daemon osd.3');
   const rebooting = await createRun(node({ steps: [buildNodeStep('reboot')] }), bound);
   await rebooting.drive(admitCephRestarts([restart('2')], rebooting.context));
   assert.deepEqual(
@@ -134,6 +134,6 @@ test('a pause for the packages of several machines says which machine gets which
   const revised = { ...node(withRemoval), machines: [buildTestMachinePlan({ set: buildPackageSet() })] };
   const { code, reason } = await harness.driveToPause(admitRevisedPlan(revised, harness.context));
   assert.equal(code, 'plan.moved');
-  assert.equal(reason.what, 'the pending updates on pve2 and ct 201 (dns) have changed since the plan was made');
-  assert.equal(reason.seen, 'pve2: added: -libold1; no longer pending: none; ct 201 (dns): added: nano=8.4-2; no longer pending: none');
+  assert.equal(reason.headline, 'the pending updates on pve2 and ct 201 (dns) have changed since the plan was made');
+  assert.equal(reason.evidence, 'pve2: added: -libold1; no longer pending: none; ct 201 (dns): added: nano=8.4-2; no longer pending: none');
 });

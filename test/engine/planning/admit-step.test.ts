@@ -30,7 +30,7 @@ function admitDrain({ context }: EngineHarness): Promise<void> {
 test('pauses a bound run before a step restarts one guest more than the plan names', async () => {
   const harness = await createBoundRun({ disrupts: [ca] });
   const { code, reason } = await harness.driveToPause(admitDrain(harness));
-  assert.deepEqual([code, reason.seen], ['plan.moved', 'pve2: restarts ct 120 (dns)']);
+  assert.deepEqual([code, reason.evidence], ['plan.moved', 'pve2: restarts ct 120 (dns)']);
 });
 
 test('leaves the plan as it is if it names every guest, even in the turn of another node', async () => {

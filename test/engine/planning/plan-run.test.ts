@@ -15,7 +15,7 @@ const timer: RunTrigger = { kind: 'timer' };
 const operator: RunTrigger = { kind: 'operator' };
 const byTimer: HarnessOptions = { config: { timer: 'approved-plans' }, began: { trigger: 'timer' } };
 const otherDigest = '0123456789ab';
-const finding: Finding = { check: 'quorum', severity: 'warning', subject: 'pve2', what: 'pve2 is slow', seen: '', next: '' };
+const finding: Finding = { check: 'quorum', severity: 'warning', subject: 'pve2', headline: 'pve2 is slow', evidence: '', advice: '' };
 
 function createRun(options: HarnessOptions = {}): Promise<EngineHarness> {
   return EngineHarness.create({ later: [], nodes: { check: () => [] }, ...options });
@@ -46,7 +46,7 @@ async function getRefusal(harness: EngineHarness): Promise<RunStartRefusedError[
 test('checks and plans the selected nodes, and stores the plan with the state that it is based on', async () => {
   const scopes: PreflightCheckScope[] = [];
   const harness = await createRun({
-    began: { only: ['pve2'], accepted: [{ id: 'pve2/clock', subject: 'pve2', what: '', atMs: 0 }] },
+    began: { only: ['pve2'], accepted: [{ id: 'pve2/clock', subject: 'pve2', headline: '', atMs: 0 }] },
     nodes: { check: (_cluster, _config, scope) => (scopes.push(scope), [finding]) },
   });
   await harness.drive(admit(harness, operator));
@@ -80,7 +80,7 @@ test('refuses the timer a plan that is not approved, and saves it for review', a
   const harness = await createRun(byTimer);
   const verdict = await getRefusal(harness);
   assert.equal(verdict.kind, 'blocked');
-  const [, digest = ''] = /proxroll approve (\w+)$/.exec(verdict.findings[0]?.next ?? '') ?? [];
+  const [, digest = ''] = /proxroll approve (\w+)$/.exec(verdict.findings[0]?.advice ?? '') ?? [];
   assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.nodePlans.length, 3);
 });
 
@@ -135,7 +135,7 @@ for (const [began, changes, advice] of restarts)
     const harness = await createRun({ began: { ...began, approved: otherDigest } });
     const { code, reason } = await harness.driveToPause(admit(harness, operator, changes));
     assert.deepEqual(
-      [code, reason.what, reason.next.replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
+      [code, reason.headline, reason.advice.replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
       ['plan.moved', 'the cluster has changed since plan 0123456789ab was approved', `proxroll cancel; ${advice}`, []],
     );
   });

@@ -48,13 +48,13 @@ const failures: readonly [what: string, host: string, does: CallFault['does'], s
   ['a lock', 'pve2', exits('E: Could not get lock /var/lib/apt/lists/lock'), 'warning', /Could not get lock/],
   ['a lost connection', 'pve2', { kind: 'fails', as: 'unreachable', when: 'before' }, 'warning', /cannot reach pve2/],
 ];
-for (const [what, host, does, severity, seen] of failures)
-  test(`reports ${what} on ${host} as a ${severity}`, async () => {
+for (const [headline, host, does, severity, seen] of failures)
+  test(`reports ${headline} on ${host} as a ${severity}`, async () => {
     const { findings } = await refresh([], { host, command: 'apt-get', does });
     assert.deepEqual(
       findings.map((finding) => [finding.check, finding.subject, finding.severity]),
       [['packages', host, severity]],
     );
-    assert.match(findings[0]?.seen ?? '', seen);
-    assert.match(findings[0]?.next ?? '', /apt-get (\S+ )*update$/);
+    assert.match(findings[0]?.evidence ?? '', seen);
+    assert.match(findings[0]?.advice ?? '', /apt-get (\S+ )*update$/);
   });

@@ -85,7 +85,9 @@ test('keeps the fifty newest distinct plans', async () => {
 test('returns the newest full plan with its findings, and skips partial plans', async () => {
   const store = folder();
   assert.equal(await readNewestFullPlan(store), undefined);
-  const findings = [{ check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'no quorum', seen: '', next: 'x' }] as const;
+  const findings = [
+    { check: 'quorum', severity: 'blocker', subject: 'cluster', headline: 'no quorum', evidence: '', advice: 'x' },
+  ] as const;
   const ofSome = (takenAtMs: number): Plan => ({ ...plan, takenAtMs, left: [{ subject: `pve${takenAtMs}`, why: 'x' }] });
   await savePlanByDigest(store, ofSome(1), []);
   const digest = await savePlanByDigest(store, { ...plan, takenAtMs: 2 }, findings);

@@ -7,10 +7,10 @@ import type { AcceptableFinding, AcceptedFinding } from '../../../src/model/run/
 import type { Finding } from '../../../src/model/run/finding.ts';
 import { EngineHarness } from '../harness.ts';
 
-const clock = { id: 'pve2/clock', subject: 'pve2', what: 'the clock is wrong' };
-const link = { id: 'pve3/interface/eno1', subject: 'pve3', what: 'eno1 is down' };
+const clock = { id: 'pve2/clock', subject: 'pve2', headline: 'the clock is wrong' };
+const link = { id: 'pve3/interface/eno1', subject: 'pve3', headline: 'eno1 is down' };
 
-const toFinding = (finding: AcceptableFinding): Finding => ({ ...finding, check: 'quorum', severity: 'blocker', seen: '', next: '' });
+const toFinding = (finding: AcceptableFinding): Finding => ({ ...finding, check: 'quorum', severity: 'blocker', evidence: '', advice: '' });
 
 function accepting(...accept: readonly string[]): RunOptions {
   const stop = new AbortController().signal;
@@ -24,7 +24,7 @@ async function createPausedRun(accepted?: readonly AcceptedFinding[]) {
     nodes: { check: (_cluster, _config, scope) => (scopes.push(scope), [toFinding(link)]) },
     began: accepted === undefined ? {} : { accepted },
   });
-  await harness.record({ type: 'run.paused', code: 'check.blocked', what: '', seen: '', next: '', acceptable: [clock] });
+  await harness.record({ type: 'run.paused', code: 'check.blocked', headline: '', evidence: '', advice: '', acceptable: [clock] });
   const resume = (...ids: readonly string[]) =>
     collectAcceptancesAtResume(harness.runtime, accepting(...ids), harness.context.state(), harness.context.getClusterState());
   return { harness, scopes, resume, signature: { by: 'ada', atMs: harness.clock.now() } };

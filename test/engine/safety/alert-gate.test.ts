@@ -33,7 +33,7 @@ test('waits for a listed alert, but only briefly while guests are down', async (
   alertmanager.setFiring('DiskFull', 'nas', true);
   assert.deepEqual(await judge(), ['alert 45', 'alert 2']);
   const pause = (await find(false))?.pause;
-  assert.deepEqual([pause?.code, pause?.reason.what], ['check.blocked', 'an alert is firing: DiskFull (nas)']);
+  assert.deepEqual([pause?.code, pause?.reason.headline], ['check.blocked', 'an alert is firing: DiskFull (nas)']);
 });
 
 test('waits for an unreachable Alertmanager, unless it may be one of the guests that are down', async () => {

@@ -16,8 +16,8 @@ import { EngineHarness } from '../harness.ts';
 const timer: RunTrigger = { kind: 'timer' };
 const anyPlan = { timer: 'any-plan' };
 const approvedPlans = { timer: 'approved-plans' };
-const problem: Finding = { check: 'quorum', severity: 'blocker', subject: 'pve2', what: 'pve2 is offline', seen: '', next: '' };
-const backup: Finding = { ...problem, what: 'a backup is running', passes: true };
+const problem: Finding = { check: 'quorum', severity: 'blocker', subject: 'pve2', headline: 'pve2 is offline', evidence: '', advice: '' };
+const backup: Finding = { ...problem, headline: 'a backup is running', passes: true };
 const warning = (id: string): Finding => ({ ...problem, severity: 'warning', id });
 
 type Check = (elapsedS: number, scope: PreflightCheckScope) => readonly Finding[];
@@ -46,19 +46,19 @@ async function createStart(config: object, check: Check = () => []) {
     return harness.drive(waitUntilRunMayStart(runtime, options));
   };
   const onWait: NonNullable<RunOptions['onWait']> = (findings, remainingMs) =>
-    void waits.push([findings.map(({ what }) => what).join(), Math.round(remainingMs / 1000)]);
+    void waits.push([findings.map(({ headline }) => headline).join(), Math.round(remainingMs / 1000)]);
   const countRefreshes = (): number => harness.commands.filter((command) => /^pve2: .* update$/.test(command)).length;
   return { harness, store: harness.runtime.ports.store, checks, waits, stop, discovery, start, onWait, countRefreshes };
 }
 
 function summarize(decision: RunStartDecision): readonly (string | undefined)[] {
   if (decision.kind === 'begin') return ['begin', decision.approved];
-  return decision.kind === 'blocked' ? ['blocked', ...decision.findings.map(({ what }) => what)] : [decision.kind];
+  return decision.kind === 'blocked' ? ['blocked', ...decision.findings.map(({ headline }) => headline)] : [decision.kind];
 }
 
 function getDigestToApprove(decision: RunStartDecision): string {
   assert.equal(decision.kind, 'blocked');
-  return /proxroll approve (\w+)$/.exec(decision.findings.at(-1)?.next ?? '')?.[1] ?? assert.fail('no digest is offered');
+  return /proxroll approve (\w+)$/.exec(decision.findings.at(-1)?.advice ?? '')?.[1] ?? assert.fail('no digest is offered');
 }
 
 test('lets an operator begin after one check, bound to the requested plan, and leaves a pending request alone', async () => {
@@ -141,7 +141,7 @@ test('waits for a backup, gives what follows it two more minutes, and reports ea
   ]);
   assert.equal(checks.at(-1)?.atS, 310);
   const attempt = await readLastStartAttempt(store);
-  assert.deepEqual([attempt?.state, attempt?.findings[0]?.what], ['waiting', 'pve2 is offline']);
+  assert.deepEqual([attempt?.state, attempt?.findings[0]?.headline], ['waiting', 'pve2 is offline']);
 });
 
 test('checks less often during a long backup, and gives up at deadlines.drain', async () => {

@@ -12,7 +12,7 @@ async function askGate(script: Script): Promise<Obstacle | undefined> {
 
 test('lets a machine go down if nothing depends on it', async () => assert.equal(await askGate({ dependencies: () => [] }), undefined));
 
-for (const [kind, minutes, what] of [
+for (const [kind, minutes, headline] of [
   ['reboot', 10, 'pve2 cannot be taken offline safely'],
   ['restart-ceph', 10, 'the Ceph daemons of pve2 cannot be restarted safely'],
   ['maintenance-on', 45, 'pve2 cannot enter HA maintenance, because HA would restart a container that is in use'],
@@ -22,9 +22,9 @@ for (const [kind, minutes, what] of [
     const obstacle = await askGate({ kind, dependencies: () => busyBackupServer });
     assert.deepEqual([obstacle?.kind, obstacle?.timeoutMs, obstacle?.pause.code], ['dependency', minutes * 60_000, 'reboot.unsafe']);
     assert.deepEqual(obstacle?.pause.reason, {
-      what,
-      seen: 'its backup server is running 1 task',
-      next: 'wait until the backup server is idle; then: proxroll resume',
+      headline,
+      evidence: 'its backup server is running 1 task',
+      advice: 'wait until the backup server is idle; then: proxroll resume',
     });
   });
 

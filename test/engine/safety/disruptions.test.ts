@@ -141,7 +141,7 @@ test('takes no machine down if others can replace the program of its "after" hoo
   const { harness } = await createRun({ hooks: { nodes: { ...aroundNodes, after: '/tmp/pass' } } });
   const { code, reason } = await harness.driveToPause(beginStepDisruptions(nodeStep('upgrade'), harness.context));
   assert.deepEqual([code, takeActions(harness)], ['hook.failed', []]);
-  assert.match(reason.seen, /\/tmp/);
+  assert.match(reason.evidence, /\/tmp/);
 });
 
 test('does not run an "after" program that has become unsafe since its "before" command', async () => {
@@ -150,7 +150,7 @@ test('does not run an "after" program that has become unsafe since its "before" 
   harness.faults.arm({ command: 'namei', does: { kind: 'exits', exitCode: 0, stdout: `${stdout.join('\n')}\n`, stderr: '' } });
   const failures = await harness.drive(endTurnDisruptions('pve2', 'success', harness.context));
   assert.deepEqual([failures.map(({ code }) => code), takeActions(harness)], [['hook.failed'], []]);
-  assert.match(failures[0]?.reason.seen ?? '', /ada/);
+  assert.match(failures[0]?.reason.evidence ?? '', /ada/);
 });
 
 const unknownAtFirst: GuestListFault = (guests, reading) => (reading === 0 ? unknownValue('no quorum') : guests);
@@ -176,7 +176,7 @@ for (const [what, step, list, count] of rereadings)
 test('pauses at deadlines.rejoin if the guests cannot be listed', async () => {
   const { harness } = await createRun({ alertmanager, deadlines: { rejoin: 1 } }, () => unknownValue('no quorum'));
   const { code, reason } = await harness.driveToPause(beginStepDisruptions(nodeStep('drain'), harness.context));
-  assert.deepEqual([code, reason.what], ['cluster.unready', 'cannot determine which guests will be interrupted']);
+  assert.deepEqual([code, reason.headline], ['cluster.unready', 'cannot determine which guests will be interrupted']);
   assert.equal(Math.floor(harness.elapsedMs / 60_000), 1);
 });
 
@@ -246,7 +246,7 @@ for (const [state, outcome] of [
     const harness = await createDisruptedRun({ hooks: { guests: { ...aroundGuests, only: [102] } } });
     await harness.record(
       { type: 'guests.probed', turn: 'pve2', guests: [{ vmid: 102, kind: 'qemu', title: db, probes: ['guest-agent'] }] },
-      { type: 'run.paused', code: 'guest.unresponsive', what: '', seen: '', next: '', guestsDown: [102] },
+      { type: 'run.paused', code: 'guest.unresponsive', headline: '', evidence: '', advice: '', guestsDown: [102] },
     );
     harness.world.guest(102).hangs = outcome === 'failed';
     await harness.resume();

@@ -6,7 +6,7 @@ import { PauseError } from '../../../src/model/run/pause.ts';
 import { EngineHarness } from '../harness.ts';
 
 function createObstacle(kind: Obstacle['kind'], timeoutS: number): Obstacle {
-  const pause = new PauseError('check.blocked', { what: kind, seen: '', next: '' });
+  const pause = new PauseError('check.blocked', { headline: kind, evidence: '', advice: '' });
   return { kind, waitingFor: `the ${kind}`, advice: `fix the ${kind}`, timeoutMs: timeoutS * 1000, pause };
 }
 
@@ -32,8 +32,8 @@ test('warns about each obstacle with its own limit, and withdraws the warnings',
   const { harness, waiting } = await startWaiting((atS) => (atS < 30 ? alert : atS < 60 ? dependency : undefined));
   await harness.drive(waiting);
   assert.deepEqual(harness.events.slice(0, 2), [
-    { type: 'warned', subject: 'pve2', what: 'waiting up to 1 min for the alert', next: 'fix the alert' },
-    { type: 'warned', subject: 'pve2', what: 'waiting up to 2 min for the dependency', next: 'fix the dependency' },
+    { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the alert', advice: 'fix the alert' },
+    { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the dependency', advice: 'fix the dependency' },
   ]);
   assert.deepEqual(harness.context.state().warnings, []);
 });
@@ -45,7 +45,7 @@ for (const [title, find, kind, timeoutS] of [
 ] as const)
   test(title, async () => {
     const { harness, getS, waiting } = await startWaiting(find);
-    assert.deepEqual([(await harness.driveToPause(waiting)).reason.what, getS()], [kind, timeoutS]);
+    assert.deepEqual([(await harness.driveToPause(waiting)).reason.headline, getS()], [kind, timeoutS]);
   });
 
 test('ends for a cancel, even if the obstacle clears at the same moment', async () => {

@@ -50,7 +50,7 @@ function missPings({ faults }: EngineHarness, times: number): void {
 }
 
 async function acceptAsDown(harness: EngineHarness, ...guestsDown: readonly number[]): Promise<void> {
-  await harness.record({ type: 'run.paused', code: 'guest.unresponsive', what: '', seen: '', next: '', guestsDown });
+  await harness.record({ type: 'run.paused', code: 'guest.unresponsive', headline: '', evidence: '', advice: '', guestsDown });
   await harness.resume();
 }
 
@@ -101,7 +101,7 @@ test('a request to pause ends the repeated probes, and leaves no incomplete base
   missPings(harness, 2);
   await harness.drive(harness.request('pause'));
   const { code, reason } = await harness.driveToPause(recordBaselines(harness, 120));
-  assert.deepEqual([code, reason.seen], ['asked', 'the run was waiting for a health probe to pass: guest-agent']);
+  assert.deepEqual([code, reason.evidence], ['asked', 'the run was waiting for a health probe to pass: guest-agent']);
   assert.deepEqual(harness.events, []);
 });
 
@@ -109,7 +109,7 @@ test("pauses after two minutes if a guest's node cannot be asked for the baselin
   const harness = await createRun();
   harness.faults.arm({ command: 'qm agent', times: Infinity, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
   const { code, reason } = await harness.driveToPause(recordBaselines(harness, 120));
-  assert.deepEqual([code, reason.what], ['cluster.unready', 'vm 120 (shop) cannot be checked before its restart']);
+  assert.deepEqual([code, reason.headline], ['cluster.unready', 'vm 120 (shop) cannot be checked before its restart']);
   assert.equal(Math.floor(harness.elapsedMs / 60_000), 2);
 });
 
@@ -128,7 +128,7 @@ test('waits for a slow guest, warns after two minutes, and stops probing the gue
 
 const silence = 'guest-agent does not answer (QEMU guest agent is not running)';
 
-for (const [guestsDown, what, seen, it] of [
+for (const [guestsDown, headline, evidence, it] of [
   [[120], 'vm 120 (shop) does not answer after the restart for pve2', `vm 120 (shop): ${silence}`, 'it'],
   [
     [120, 121],
@@ -137,15 +137,15 @@ for (const [guestsDown, what, seen, it] of [
     'them',
   ],
 ] as const)
-  test(`pauses at deadlines.rejoin because ${what}`, async () => {
+  test(`pauses at deadlines.rejoin because ${headline}`, async () => {
     const harness = await createRun({ deadlines: { rejoin: 3 } });
     await harness.record(probed('pve2', shop, cache));
     for (const vmid of guestsDown) harness.world.guest(vmid).hangs = true;
     const { code, reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context));
-    const next = `bring ${it} back first, because proxroll resume continues the run without waiting for ${it} again`;
-    assert.deepEqual([code, reason], ['guest.unresponsive', { what, seen, next, guestsDown }]);
+    const advice = `bring ${it} back first, because proxroll resume continues the run without waiting for ${it} again`;
+    assert.deepEqual([code, reason], ['guest.unresponsive', { headline, evidence, advice, guestsDown }]);
     assert.equal(Math.floor(harness.elapsedMs / 60_000), 3);
-    assert.equal(harness.listEvents('warned')[0]?.what, `waiting up to 3 min for restarted guests: ${seen}`);
+    assert.equal(harness.listEvents('warned')[0]?.headline, `waiting up to 3 min for restarted guests: ${evidence}`);
   });
 
 test('a request to pause ends the wait for a guest, without accepting it as down', async () => {
@@ -205,7 +205,7 @@ test('a probe that cannot be run is a problem, and a bug in it is not hidden', a
   };
   const problems = [{ subject: 'nas', problem: 'it could not be checked (no route)' }];
   assert.deepEqual(await failWith(new UnreadableStateError('no route')), problems);
-  assert.deepEqual(await failWith(new PauseError('cluster.unready', { what: '', seen: 'no route', next: '' })), problems);
+  assert.deepEqual(await failWith(new PauseError('cluster.unready', { headline: '', evidence: 'no route', advice: '' })), problems);
   await assert.rejects(failWith(new TypeError('a bug')), TypeError);
 });
 

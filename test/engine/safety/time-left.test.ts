@@ -31,7 +31,7 @@ function findRefusal({ context }: EngineHarness, upgradeMs: number): PauseError 
 
 test('starts no machine while the window is closed, and says when the next one opens', async () => {
   const pause = findRefusal(await EngineHarness.create({ config: inWindow('sun 04:45-06:00') }), 0);
-  assert.deepEqual([pause?.code, pause?.reason.seen], ['window.closed', 'the next one opens in 45 min']);
+  assert.deepEqual([pause?.code, pause?.reason.evidence], ['window.closed', 'the next one opens in 45 min']);
 });
 
 test('starts a machine only if its whole turn fits into the window', async () => {
@@ -39,7 +39,7 @@ test('starts a machine only if its whole turn fits into the window', async () =>
   assert.equal(findRefusal(harness, 29 * minuteMs), undefined);
   assert.equal(findRefusal(harness, 29 * minuteMs + 1)?.code, 'window.closed');
   assert.equal(
-    findRefusal(harness, 39 * minuteMs)?.reason.seen,
+    findRefusal(harness, 39 * minuteMs)?.reason.evidence,
     'its turn takes about 40 min (upgrade 39 min, reboot 1 min), but only 30 min remain, so it would overrun by 10 min',
   );
 });
@@ -50,14 +50,14 @@ test('starts a machine only if the run can end within its time limit', async () 
   assert.equal(findRefusal(harness, 39 * minuteMs), undefined);
   assert.equal(findRefusal(harness, 39 * minuteMs + 1)?.code, 'run.deadline');
   const lateness = [1, 100_400, 140_000].map(
-    (ms) => /would end (.*) too late/.exec(findRefusal(harness, 39 * minuteMs + ms)?.reason.seen ?? '')?.[1],
+    (ms) => /would end (.*) too late/.exec(findRefusal(harness, 39 * minuteMs + ms)?.reason.evidence ?? '')?.[1],
   );
   assert.deepEqual(lateness, ['1 s', '1 min 40 s', '2 min']);
 });
 
 test('does not count a pause towards the time limit', async () => {
   const harness = await EngineHarness.create({ config: { deadlines: { run: 60 } } });
-  await harness.record({ type: 'run.paused', code: 'asked', what: '', seen: '', next: '' });
+  await harness.record({ type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' });
   await harness.clock.pass(120 * minuteMs);
   await harness.resume();
   assert.equal(findRefusal(harness, 50 * minuteMs), undefined);
@@ -69,7 +69,12 @@ test('blocks a run only outside the configured windows', () => {
   assert.deepEqual(listClosedWindowFindings(config(), sundayAt(3)), []);
   assert.deepEqual(listClosedWindowFindings(windowed, sundayAt(4)), []);
   assert.deepEqual(
-    listClosedWindowFindings(windowed, sundayAt(3, 15)).map(({ check, severity, subject, seen }) => [check, severity, subject, seen]),
+    listClosedWindowFindings(windowed, sundayAt(3, 15)).map(({ check, severity, subject, evidence }) => [
+      check,
+      severity,
+      subject,
+      evidence,
+    ]),
     [['window', 'blocker', 'cluster', 'the next one opens in 45 min']],
   );
 });

@@ -77,10 +77,10 @@ for (const method of ['remember', 'run'] as const)
   });
 
 test('retries after the delay that the probe asks for, and pauses with its advice when no attempt is left', async () => {
-  const subject = await ScriptedStep.plan({ probe: () => ({ ...again, afterMs: 20_000, next: 'change the bulb' }) });
+  const subject = await ScriptedStep.plan({ probe: () => ({ ...again, afterMs: 20_000, advice: 'change the bulb' }) });
   assert.deepEqual(await subject.execute(), ['upgrade.deadline', 40]);
   assert.deepEqual(subject.listTimesS('run'), [0, 20, 40]);
-  assert.deepEqual(subject.pause?.reason, { what: 'lamp timed out', seen: 'it is dark (3 attempts)', next: 'change the bulb' });
+  assert.deepEqual(subject.pause?.reason, { headline: 'lamp timed out', evidence: 'it is dark (3 attempts)', advice: 'change the bulb' });
   const retried = { type: 'step.retried', step: 'test/lamp/work', detail: 'it is dark' };
   assert.deepEqual(subject.harness.listEvents('step.retried'), [retried, retried]);
 });
@@ -88,7 +88,7 @@ test('retries after the delay that the probe asks for, and pauses with its advic
 test("retries a failed command at once, and reports its error under the probe's pause code", async () => {
   const subject = await ScriptedStep.plan({
     run: () => failToConnect(),
-    probe: () => ({ ...notYet, afterMs: 20_000, timeoutCode: 'reboot.refused', next: 'wait' }),
+    probe: () => ({ ...notYet, afterMs: 20_000, timeoutCode: 'reboot.refused', advice: 'wait' }),
   });
   assert.deepEqual(await subject.execute(), ['reboot.refused', 2]);
   assert.match(subject.pause?.message ?? '', /no route.* \(3 attempts\)\. Next: check it$/);
@@ -97,7 +97,7 @@ test("retries a failed command at once, and reports its error under the probe's 
 test('makes only one attempt if the configuration says so', async () => {
   const subject = await ScriptedStep.plan({ config: { attempts: { other: 1 } }, probe: () => again });
   await subject.execute();
-  assert.equal(subject.pause?.reason.seen, 'it is dark (one attempt)');
+  assert.equal(subject.pause?.reason.evidence, 'it is dark (one attempt)');
 });
 
 test('does not count an attempt that failed before it changed anything', async () => {
@@ -108,7 +108,7 @@ test('does not count an attempt that failed before it changed anything', async (
     probe: () => notYet,
   });
   assert.deepEqual(await subject.execute(), ['upgrade.deadline', 60]);
-  assert.deepEqual([subject.listTimesS('run'), subject.pause?.reason.seen], [[0, 15, 30, 45, 60], 'no quorum']);
+  assert.deepEqual([subject.listTimesS('run'), subject.pause?.reason.evidence], [[0, 15, 30, 45, 60], 'no quorum']);
 });
 
 test('asks the gate and the caller again before a retry, and waits for the gate', async () => {
@@ -195,14 +195,14 @@ test('checks and reads everything again after the machine was unreachable, and w
   assert.deepEqual(await subject.execute(), ['done', 80]);
   assert.deepEqual(subject.calls.map(({ method }) => method).slice(4), ['remember', 'verify', 'remember', 'run', 'probe']);
   assert.deepEqual(subject.harness.listEvents('step.started')[0]?.remembered, { count: 6 });
-  assert.match(subject.harness.listEvents('warned')[0]?.what ?? '', /no route/);
+  assert.match(subject.harness.listEvents('warned')[0]?.headline ?? '', /no route/);
   assert.deepEqual(subject.harness.context.state().warnings, []);
 });
 
 test('pauses before the step if the machine stays unreachable', async () => {
   const subject = await ScriptedStep.plan({ traits: { mustStayReachable: true }, pollMs: 300_000, remember: () => failToConnect() });
   assert.deepEqual(await subject.execute(), ['host.silent', 600]);
-  assert.match(subject.pause?.reason.what ?? '', /^lamp does not answer any more, before the step/);
+  assert.match(subject.pause?.reason.headline ?? '', /^lamp does not answer any more, before the step/);
   assert.deepEqual(subject.harness.listEvents('step.started'), []);
 });
 
@@ -218,7 +218,7 @@ for (const [title, traits, expected] of [
 
 test("reports the machine's last error if the step times out before it has started", async () => {
   const subject = await ScriptedStep.plan({ pollMs: 300_000, remember: () => failToConnect() });
-  assert.deepEqual([await subject.execute(), subject.pause?.reason.seen], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
+  assert.deepEqual([await subject.execute(), subject.pause?.reason.evidence], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
 });
 
 test('pauses before a step that restores service', async () => {

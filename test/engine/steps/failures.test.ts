@@ -13,7 +13,8 @@ import { buildNodeStep } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
 const unreachable = new ShellError('unreachable', 'pve2', ['true'], 'no route');
-const createPause = (code: PauseCode): PauseError => new PauseError(code, { what: 'it failed', seen: 'exit 1', next: 'repair it' });
+const createPause = (code: PauseCode): PauseError =>
+  new PauseError(code, { headline: 'it failed', evidence: 'exit 1', advice: 'repair it' });
 const nodeStep = (kind: string): Step => buildNodeStep(kind, { id: `pve/pve2/${kind}`, node: 'pve2' });
 const skip = (error: unknown) =>
   runOrReturnSkipReason('nas', {}, (): never => {
@@ -43,11 +44,11 @@ const transientErrors: readonly [error: Error, code: PauseCode, what: string, ne
     /then: proxroll resume$/,
   ],
 ];
-for (const [error, code, what, next] of transientErrors)
+for (const [error, code, headline, advice] of transientErrors)
   test(`pauses with ${code} and names the host after ${error.name}`, async () => {
     const pause = convertErrorToPause(error, (await EngineHarness.create()).context);
-    assert.deepEqual([pause?.code, pause?.reason.what, pause?.reason.seen], [code, what, error.message]);
-    assert.match(pause?.reason.next ?? '', next);
+    assert.deepEqual([pause?.code, pause?.reason.headline, pause?.reason.evidence], [code, headline, error.message]);
+    assert.match(pause?.reason.advice ?? '', advice);
   });
 
 test('does not blame a host for a query that the stop of the process aborted', async () => {
@@ -67,13 +68,16 @@ for (const [step, seen] of interruptions)
   test(`says what continues when the process is stopped during ${step?.kind ?? 'a hook'}`, async () => {
     const pause = convertErrorToPause(new ProcessStoppedError(step), (await EngineHarness.create()).context);
     assert.equal(pause?.code, 'asked');
-    assert.match(pause.reason.seen, seen);
+    assert.match(pause.reason.evidence, seen);
   });
 
 test('does not claim that a step continues if the process was stopped before it began', async () => {
   const harness = await EngineHarness.create();
   const step = await harness.planStep({ name: 'upgrade', traits: { runsDetached: true } });
-  assert.equal(convertErrorToPause(new ProcessStoppedError(step), harness.context)?.reason.seen, 'test/lamp/upgrade has not been started');
+  assert.equal(
+    convertErrorToPause(new ProcessStoppedError(step), harness.context)?.reason.evidence,
+    'test/lamp/upgrade has not been started',
+  );
 });
 
 test('names the guests that stay down while the process is stopped', async () => {
@@ -85,7 +89,7 @@ test('names the guests that stay down while the process is stopped', async () =>
     { type: 'change.made', change: { ...guest, kind: 'guest-stopped', vmid: 103, title: 'vm 103' } },
   );
   const pause = convertErrorToPause(new ProcessStoppedError(nodeStep('drain')), harness.context);
-  assert.match(pause?.reason.seen ?? '', /; stopped until the run continues: vm 101, vm 103$/);
+  assert.match(pause?.reason.evidence ?? '', /; stopped until the run continues: vm 101, vm 103$/);
 });
 
 for (const error of [createPause('window.closed'), new ProcessStoppedError(), new CancelRequestedError(), new DiskFullError('no space')])

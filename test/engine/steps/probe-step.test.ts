@@ -56,7 +56,7 @@ for (const [title, probe, timeoutS] of extensions)
 
 test('reports the last error if the step times out while its machine does not answer', async () => {
   const subject = await ScriptedStep.plan({ pollMs: 300_000, probe: () => failToConnect() });
-  assert.deepEqual([await subject.execute(), subject.pause?.reason.seen], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
+  assert.deepEqual([await subject.execute(), subject.pause?.reason.evidence], [['upgrade.deadline', 600], 'cannot reach lamp: no route']);
 });
 
 test('pauses when a node has not answered for deadlines.rejoin, counted from its last answer', async () => {
@@ -67,9 +67,9 @@ test('pauses when a node has not answered for deadlines.rejoin, counted from its
     probe: ({ atS }) => (atS <= 60 ? notYet : failToConnect('pve2')),
   });
   assert.deepEqual(await subject.execute(), ['host.silent', 180]);
-  assert.match(subject.pause?.reason.what ?? '', /^pve2 does not answer any more, in the middle of the step/);
+  assert.match(subject.pause?.reason.headline ?? '', /^pve2 does not answer any more, in the middle of the step/);
   assert.deepEqual(
-    subject.harness.listEvents('warned').map(({ next }) => next),
+    subject.harness.listEvents('warned').map(({ advice }) => advice),
     ['check the console of pve2; the run will wait up to 1 min 30 s more, then it pauses'],
   );
 });
@@ -79,7 +79,7 @@ async function listWarnings(silentS: number, script: Script): Promise<readonly s
   const subject = await ScriptedStep.plan({ pollMs: 20_000, probe: ({ atS }) => (atS < silentS ? failToConnect() : done), ...script });
   assert.deepEqual(await subject.execute(), ['done', silentS]);
   assert.deepEqual(subject.harness.context.state().warnings, []);
-  return subject.harness.listEvents('warned').map(({ what, next, takesBack }) => (takesBack === undefined ? next : what));
+  return subject.harness.listEvents('warned').map(({ headline, advice, takesBack }) => (takesBack === undefined ? advice : headline));
 }
 
 // Writing the start of the step to the journal takes 5 ms of its ten minutes.

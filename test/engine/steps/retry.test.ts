@@ -20,7 +20,7 @@ async function startRetries({ readyAtMs = Infinity, cancelAtMs = Infinity, attem
   };
   const context = createWaitContext(clock, { readControlRequest: async () => (getMs() >= cancelAtMs ? 'stop' : 'nothing') });
   const result = clock.drive(
-    retryTransientErrors({ timeoutMs: 60_000, what: 'cannot lock', next: 'check it', ...options }, attempt, context),
+    retryTransientErrors({ timeoutMs: 60_000, headline: 'cannot lock', advice: 'check it', ...options }, attempt, context),
     3_600_000,
   );
   return { result, attemptTimesMs, getMs };
@@ -36,13 +36,13 @@ test('pauses at the timeout, with the last error and how long it lasted', async 
   const { result } = await startRetries({});
   await assert.rejects(result, {
     code: 'cluster.unready',
-    reason: { what: 'cannot lock', seen: 'no quorum, for 1 min', next: 'check it' },
+    reason: { headline: 'cannot lock', evidence: 'no quorum, for 1 min', advice: 'check it' },
   });
 });
 
 test('does not retry an error that is not transient', async () => {
   const clock = new VirtualClock();
-  const options = { timeoutMs: 60_000, what: 'cannot lock', next: 'check it' };
+  const options = { timeoutMs: 60_000, headline: 'cannot lock', advice: 'check it' };
   const retrying = retryTransientErrors(options, () => Promise.reject(new RangeError()), createWaitContext(clock));
   await assert.rejects(clock.drive(retrying), RangeError);
   assert.equal(clock.elapsed(), 0);
@@ -59,7 +59,7 @@ test('reports a long wait once, after 15 s', async () => {
   const onLongWait = async (reason: unknown): Promise<void> => void reports.push([retries.getMs(), reason]);
   const retries = await startRetries({ readyAtMs: 30_000, attemptMs: 1400 }, { onLongWait });
   await retries.result;
-  assert.deepEqual(reports, [[15_000, { what: 'cannot lock', seen: 'no quorum; retrying for up to 1 min', next: 'check it' }]]);
+  assert.deepEqual(reports, [[15_000, { headline: 'cannot lock', evidence: 'no quorum; retrying for up to 1 min', advice: 'check it' }]]);
 });
 
 for (const [title, diagnose, expected] of [

@@ -23,7 +23,7 @@ test('warns after 30 s with the last error, and retracts the warning when the ma
   await harness.clock.pass(31_000);
   const [warning] = harness.context.state().warnings;
   assert.equal(warning?.subject, 'lamp');
-  assert.match(warning.what, /: no route$/);
+  assert.match(warning.headline, /: no route$/);
   await harness.drive(monitor.answered());
   assert.deepEqual(harness.context.state().warnings, []);
 });

@@ -48,17 +48,17 @@ test('says what it was waiting for when it is paused', async () => {
   const subject = await ScriptedStep.plan({ traits: { onlyWaits: true }, probe: () => notYet });
   subject.harness.after(2000, () => subject.harness.request('pause'));
   await subject.execute();
-  assert.equal(subject.pause?.reason.seen, 'the run was waiting for the test step: it is dark');
+  assert.equal(subject.pause?.reason.evidence, 'the run was waiting for the test step: it is dark');
 });
 
 test("times out with the probe's code, advice and acceptable findings", async () => {
-  const acceptable = [{ id: 'lamp/bulb', subject: 'lamp', what: 'the bulb is missing' }];
+  const acceptable = [{ id: 'lamp/bulb', subject: 'lamp', headline: 'the bulb is missing' }];
   const subject = await ScriptedStep.plan({
     ...oneMinute,
-    probe: () => ({ ...notYet, timeoutCode: 'reboot.refused', next: 'change the bulb', acceptable }),
+    probe: () => ({ ...notYet, timeoutCode: 'reboot.refused', advice: 'change the bulb', acceptable }),
   });
   assert.deepEqual(await subject.execute(), ['reboot.refused', 60]);
-  assert.deepEqual(subject.pause?.reason, { what: 'lamp timed out', seen: 'it is dark', next: 'change the bulb', acceptable });
+  assert.deepEqual(subject.pause?.reason, { headline: 'lamp timed out', evidence: 'it is dark', advice: 'change the bulb', acceptable });
 });
 
 const step = { guest: { kind: 'qemu', vmid: 102 } } as const;
@@ -76,5 +76,5 @@ for (const [title, script, expected] of timeouts)
   test(`${title}, at the timeout`, async () => {
     const subject = await ScriptedStep.plan({ ...oneMinute, ...script });
     const [code] = await subject.execute();
-    assert.match(`${code}: ${subject.pause?.reason.what}`, expected);
+    assert.match(`${code}: ${subject.pause?.reason.headline}`, expected);
   });

@@ -12,7 +12,7 @@ test('builds the pause for a timeout, with fixed advice or advice that names the
   ] as const) {
     const { code, reason } = createPauseOnTimeoutHandler('upgrade.deadline', describeTimeout, advice)({ node: 'nas' }, 'dpkg runs');
     assert.equal(code, 'upgrade.deadline');
-    assert.deepEqual(new PauseError(code, reason).reason, { what: 'nas is still upgrading', seen: 'dpkg runs', next });
+    assert.deepEqual(new PauseError(code, reason).reason, { headline: 'nas is still upgrading', evidence: 'dpkg runs', advice: next });
   }
 });
 

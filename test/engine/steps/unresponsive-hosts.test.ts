@@ -27,13 +27,13 @@ const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
   [new CommandFailedError('pve2', ['true'], answer), /^a command failed on pve2, /, /^run it by hand on pve2 /],
   [new UnreadableStateError('pve2: nothing'), /^pve2 returned an unexpected response, /, /^check pve2, then: proxroll resume$/],
 ];
-for (const [error, what, next] of cases)
+for (const [error, headline, advice] of cases)
   test(`explains in the pause how the node failed to respond: ${error instanceof ShellError ? error.kind : error.name}`, () => {
     const { code, reason } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
     assert.equal(code, 'host.silent');
-    assert.match(reason.what, what);
-    assert.match(reason.next, next);
-    assert.equal(reason.seen, error.message);
+    assert.match(reason.headline, headline);
+    assert.match(reason.advice, advice);
+    assert.equal(reason.evidence, error.message);
   });
 
 test('warns about an unreachable node within a minute, but not about a brief interruption', () => {
@@ -42,8 +42,8 @@ test('warns about an unreachable node within a minute, but not about a brief int
   assert.deepEqual(createUnresponsiveHostWarning(unreachable, 45_000, 600_000, ', in the middle of x'), {
     type: 'warned',
     subject: 'pve2',
-    what: 'pve2 does not answer any more, in the middle of x',
-    next: 'check the console of pve2; the run will wait up to 10 min more, then it pauses',
+    headline: 'pve2 does not answer any more, in the middle of x',
+    advice: 'check the console of pve2; the run will wait up to 10 min more, then it pauses',
   });
   assert.equal(createUnresponsiveHostWarning(new UnreadableStateError('pve2: nothing'), 600_000, 600_000, ''), undefined);
 });
@@ -62,11 +62,11 @@ test('blames the node if a guest cannot be reached through it, and otherwise the
 test('withdraws only the matching warning when the node responds again', async () => {
   const unreachable = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
   assert.ok(unreachable);
-  const events: RunEvent[] = [unreachable, { ...unreachable, what: 'another thing' }];
+  const events: RunEvent[] = [unreachable, { ...unreachable, headline: 'another thing' }];
   await retractRunWarning(unreachable, hostReachableAgainMessage, { record: (event) => Promise.resolve(void events.push(event)) });
   const { warnings } = toRunState([...untilReboot, ...events.map((event): TimedEvent => [800, event])]);
   assert.deepEqual(
-    warnings.map(({ what }) => what),
+    warnings.map(({ headline }) => headline),
     ['another thing'],
   );
 });
@@ -83,9 +83,9 @@ test('journals a retraction without advice, and none if there was no warning', a
   const harness = await EngineHarness.create();
   await harness.drive(retractRunWarning(undefined, 'it is back', harness.context));
   await harness.drive(
-    retractRunWarning({ type: 'warned', subject: 'pve2', what: 'it is gone', next: 'wait' }, 'it is back', harness.context),
+    retractRunWarning({ type: 'warned', subject: 'pve2', headline: 'it is gone', advice: 'wait' }, 'it is back', harness.context),
   );
-  assert.deepEqual(harness.events, [{ type: 'warned', subject: 'pve2', what: 'it is back', next: '', takesBack: 'it is gone' }]);
+  assert.deepEqual(harness.events, [{ type: 'warned', subject: 'pve2', headline: 'it is back', advice: '', takesBack: 'it is gone' }]);
 });
 
 const pve2: Host = { name: 'pve2', own: false };

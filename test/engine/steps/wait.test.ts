@@ -151,8 +151,8 @@ test('warns once when the wait has become long, and withdraws the warning when i
   const waiter = new Waiter();
   await waiter.wait({ notice: { subject: 'pve2', afterMs: 20_000, cleared: 'it boils' } }, boilsAt(60_000));
   assert.deepEqual(waiter.journal, [
-    [20_000, { type: 'warned', subject: 'pve2', what: 'waiting up to 1 min for the kettle', next: '' }],
-    [60_000, { type: 'warned', subject: 'pve2', what: 'it boils', next: '', takesBack: 'waiting up to 1 min for the kettle' }],
+    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the kettle', advice: '' }],
+    [60_000, { type: 'warned', subject: 'pve2', headline: 'it boils', advice: '', takesBack: 'waiting up to 1 min for the kettle' }],
   ]);
 });
 
@@ -168,7 +168,7 @@ test('warns again when the reason changes, with its advice and its limit', async
   const second = { ...pending, waitingFor: 'the oven', noticeKey: 'oven', advice: 'close it', limitMs: 120_000 };
   await waiter.wait({ notice: { subject: 'pve2', afterMs: 0 } }, (waitedMs) => (waitedMs === 20_000 ? second : pending));
   assert.deepEqual(waiter.journal.slice(1), [
-    [20_000, { type: 'warned', subject: 'pve2', what: 'waiting up to 2 min for the oven', next: 'close it' }],
+    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the oven', advice: 'close it' }],
   ]);
 });
 
@@ -196,5 +196,5 @@ test('ends a fixed wait early when the process is stopped, but not for a request
 test('has no requests and no journal outside a run', async () => {
   const context = createWaitContext(new VirtualClock());
   assert.equal(await context.readControlRequest(), 'nothing');
-  await assert.rejects(context.record({ type: 'warned', subject: 'pve2', what: '', next: '' }), /has no journal/);
+  await assert.rejects(context.record({ type: 'warned', subject: 'pve2', headline: '', advice: '' }), /has no journal/);
 });

@@ -18,9 +18,9 @@ const warnings: readonly [what: string, stays: string | undefined][] = [
   ['stays away from pve1: the HA manager keeps it', 'the HA manager keeps it'],
   ['3 configuration files kept as they were', undefined],
 ];
-for (const [what, stays] of warnings)
-  test(`reads why a guest stays from a journal of 0.1.0: ${what}`, () =>
-    assert.equal(getGuestNotMovedReason({ type: 'warned', subject: 'vm 101 (web)', what, next: '' }), stays));
+for (const [headline, stays] of warnings)
+  test(`reads why a guest stays from a journal of 0.1.0: ${headline}`, () =>
+    assert.equal(getGuestNotMovedReason({ type: 'warned', subject: 'vm 101 (web)', headline, advice: '' }), stays));
 
 test('reads which nodes were given up from a journal of 0.1.0', () => {
   const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false } as const;

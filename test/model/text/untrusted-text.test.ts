@@ -17,9 +17,9 @@ const codes: Readonly<Record<string, string>> = {
 for (const [what, code] of Object.entries(codes))
   test(`strips ${what} from a line, or escapes it on request`, () => {
     assert.equal(toSingleLine(`${code}pve${code}${code}2${code}`), 'pve 2');
-    const written = escapeControlCharacters(JSON.stringify({ seen: `a${code}b` }));
+    const written = escapeControlCharacters(JSON.stringify({ evidence: `a${code}b` }));
     assert.match(written, /^[\x20-\x7e]+$/);
-    assert.deepEqual(JSON.parse(written), { seen: `a${code}b` });
+    assert.deepEqual(JSON.parse(written), { evidence: `a${code}b` });
   });
 
 test('truncates long text with an ellipsis', () => {

@@ -43,10 +43,10 @@ test('keeps 200 secrets planted in external text out of the archive', () => {
   const planted = Array.from({ length: 200 }, (_, index) => (variants[index % variants.length] ?? String)(index));
   const reported = planted.map((text, index): TimedEvent =>
     index % 3 === 0
-      ? [1521, { type: 'warned', subject: 'pve1', what: text, next: text }]
+      ? [1521, { type: 'warned', subject: 'pve1', headline: text, advice: text }]
       : index % 3 === 1
         ? [1521, { type: 'guest.stays', vmid: 101, title: 'vm 101 (db)', on: 'pve2', detail: text }]
-        : [1521, { type: 'run.paused', code: 'host.silent', what: text, seen: text, next: text }],
+        : [1521, { type: 'run.paused', code: 'host.silent', headline: text, evidence: text, advice: text }],
   );
   const text = textOf(
     bundled([...untilPaused, ...reported], {
@@ -78,8 +78,11 @@ test('keeps debugging data: nodes, vmids, versions, kernels, times and codes', (
 test('replaces each guest name, address and user-written text with a consistent placeholder', () => {
   const reported: readonly TimedEvent[] = [
     ...untilPaused,
-    [1521, { type: 'warned', subject: 'vm 101 (db)', what: '10.0.0.12 and fd00:12::7 do not answer, write to ops@example.org', next: '' }],
-    [1522, { type: 'warned', subject: 'pve1', what: '10.0.0.12 again', next: '' }],
+    [
+      1521,
+      { type: 'warned', subject: 'vm 101 (db)', headline: '10.0.0.12 and fd00:12::7 do not answer, write to ops@example.org', advice: '' },
+    ],
+    [1522, { type: 'warned', subject: 'pve1', headline: '10.0.0.12 again', advice: '' }],
   ];
   const snapshot = JSON.stringify({
     guests: [{ vmid: 101, kind: 'qemu', name: 'db', tags: ['payroll'] }],
@@ -101,7 +104,7 @@ test('redacts a name or user-written text that is quoted or split across lines',
   const reported: readonly TimedEvent[] = [
     ...untilPaused,
     [1521, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [why] }],
-    [1522, { type: 'warned', subject: 'pve1', what: 'it is held', next: elsewhere }],
+    [1522, { type: 'warned', subject: 'pve1', headline: 'it is held', advice: elsewhere }],
   ];
   const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');
   const made = bundled(reported, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
@@ -129,7 +132,7 @@ for (const why of [
   });
 
 test('lists the redactions in the archive and removes known secrets', () => {
-  const made = bundled([...untilPaused, [1521, { type: 'warned', subject: 'pve1', what: 'it is known', next: '' }]]);
+  const made = bundled([...untilPaused, [1521, { type: 'warned', subject: 'pve1', headline: 'it is known', advice: '' }]]);
   assert.doesNotMatch(textOf(made), /is known/);
   assert.match(
     made.files.find(({ path }) => path === `${run}/taken-out.txt`)?.text ?? '',
@@ -141,8 +144,8 @@ test('redacts guest names in log file names, and configured hosts', () => {
   const name = `payroll-${'x'.repeat(56)}`;
   const reported: readonly TimedEvent[] = [
     ...untilPaused,
-    [1521, { type: 'warned', subject: `ct 110 (${name})`, what: `see upgrade-ct-110-${name}.log in the run's folder`, next: '' }],
-    [1522, { type: 'warned', subject: 'nas', what: 'NAS.home.arpa does not answer, deb.debian.org does', next: '' }],
+    [1521, { type: 'warned', subject: `ct 110 (${name})`, headline: `see upgrade-ct-110-${name}.log in the run's folder`, advice: '' }],
+    [1522, { type: 'warned', subject: 'nas', headline: 'NAS.home.arpa does not answer, deb.debian.org does', advice: '' }],
   ];
   const made = bundled(reported, { [`upgrade-ct-110-${name}.log`]: 'done' }, { machines: { nas: { kind: 'omv', host: 'nas.home.arpa' } } });
   assert.doesNotMatch(textOf(made), /payroll|home\.arpa/i);
@@ -206,7 +209,7 @@ test('bundles a run of a thousand guests in seconds', () => {
   const guests = Array.from({ length: 1000 }, (_, index) => ({ vmid: 1000 + index, kind: 'qemu', name: `guest-${index}`, tags: [] }));
   const reported = guests.map(({ vmid, name }): TimedEvent => [
     1521,
-    { type: 'warned', subject: `vm ${vmid} (${name})`, what: `vm ${vmid} (${name})`, next: '' },
+    { type: 'warned', subject: `vm ${vmid} (${name})`, headline: `vm ${vmid} (${name})`, advice: '' },
   ]);
   const before = process.cpuUsage();
   const made = bundled([...untilPaused, ...reported], {

@@ -50,11 +50,11 @@ test('escapes all external text on the page', () => {
   const hostile = `"><script>alert(1)</script><img src=x onerror='alert(2)'>`;
   const reported: readonly TimedEvent[] = [
     ...untilFinished.slice(0, -1),
-    [402, { type: 'warned', subject: hostile, what: hostile, next: hostile }],
+    [402, { type: 'warned', subject: hostile, headline: hostile, advice: hostile }],
     [403, { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: hostile, from: hostile, to: hostile, how: 'live-migration' }],
     [404, { type: 'guest.stays', vmid: 7, title: hostile, on: hostile, detail: hostile }],
     [405, { type: 'change.made', change: { kind: 'ha-maintenance', node: hostile } }],
-    [406, { type: 'run.paused', code: 'host.silent', what: hostile, seen: hostile, next: hostile }],
+    [406, { type: 'run.paused', code: 'host.silent', headline: hostile, evidence: hostile, advice: hostile }],
   ];
   const text = page(reported);
   assert.doesNotMatch(text, /<script|<img|onerror='/);

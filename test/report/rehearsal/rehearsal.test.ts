@@ -90,9 +90,9 @@ const paused: RehearsalOutcome = {
   kind: 'paused',
   code: 'reboot.deadline',
   step: 'pve/pve2/reboot',
-  what: 'pve2 has not come back from its reboot',
-  seen: 'no route to host',
-  next: 'look at the console of pve2, then: proxroll resume',
+  headline: 'pve2 has not come back from its reboot',
+  evidence: 'no route to host',
+  advice: 'look at the console of pve2, then: proxroll resume',
 };
 
 const ends: readonly (readonly [end: RehearsalOutcome, text: string])[] = [

@@ -6,7 +6,7 @@ import { formatFaultInjectionResults } from '../../../src/report/rehearsal/singl
 const plain = { width: 100, colour: false };
 
 function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], step: string, next: string): RehearsalOutcome {
-  return { kind: 'paused', code, step, what: 'it stands', seen: 'so', next: `${next}, then: proxroll resume` };
+  return { kind: 'paused', code, step, headline: 'it stands', evidence: 'so', advice: `${next}, then: proxroll resume` };
 }
 
 function outcome(words: string, differs: Partial<InjectedFaultOutcome> & { readonly end: RehearsalOutcome }): InjectedFaultOutcome {
@@ -39,7 +39,7 @@ const outcomes: readonly InjectedFaultOutcome[] = [
     struck: 'pve4',
     node: 'pve2',
     step: 'reboot',
-    end: { kind: 'paused', code: 'check.blocked', what: '', seen: '', next: 'start pve4 before pve2' },
+    end: { kind: 'paused', code: 'check.blocked', headline: '', evidence: '', advice: 'start pve4 before pve2' },
   }),
   outcome('pve1 returns-after 40m', {
     who: 'the node that carries the run',

@@ -49,9 +49,9 @@ test('does not report a reboot whose completion was not observed', () => {
 const blocked = {
   type: 'run.paused',
   code: 'check.blocked',
-  what: 'pve2 was put on hold in the middle of its turn',
-  seen: '',
-  next: '',
+  headline: 'pve2 was put on hold in the middle of its turn',
+  evidence: '',
+  advice: '',
 } as const;
 const resumed = { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' } as const;
 
@@ -279,7 +279,7 @@ test('does not list an up-to-date node as skipped work', () => {
 
 test('shows a finding shared by several nodes once', () => {
   const finding = (subject: string) =>
-    ({ check: 'new-kernel', severity: 'info', subject, what: `a reboot of ${subject} will be due`, seen: '', next: '' }) as const;
+    ({ check: 'new-kernel', severity: 'info', subject, headline: `a reboot of ${subject} will be due`, evidence: '', advice: '' }) as const;
   const reported = untilFinished.map(([seconds, event]): TimedEvent =>
     event.type === 'plan.made' ? [seconds, { ...event, findings: ['pve1', 'pve2', 'pve3'].map(finding) }] : [seconds, event],
   );
@@ -359,7 +359,7 @@ test('takes estimates from earlier runs, and omits them when there are none', ()
 });
 
 test('uses the findings of the check that the plan was based on', () => {
-  const finding = { check: 'holds', severity: 'warning', subject: 'pve3', what: 'is held', seen: '', next: 'rm it' } as const;
+  const finding = { check: 'holds', severity: 'warning', subject: 'pve3', headline: 'is held', evidence: '', advice: 'rm it' } as const;
   const reported: readonly TimedEvent[] = untilReboot.map(([seconds, event]): TimedEvent =>
     event.type === 'plan.made' ? [seconds, { ...event, findings: [finding] }] : [seconds, event],
   );

@@ -12,7 +12,10 @@ import { at, began, plan, step, toRunState, track, untilReboot, type TimedEvent 
 
 const start = (seconds: number, id: string): TimedEvent => [seconds, { type: 'step.started', step: id, why: '', remembered: {} }];
 const planned = (changes: Partial<Plan>): readonly TimedEvent[] => [began, [1, { type: 'plan.made', plan: { ...plan, ...changes } }]];
-const pausedOnRequest: TimedEvent = [90, { type: 'run.paused', code: 'asked', what: 'paused', seen: '', next: 'proxroll resume' }];
+const pausedOnRequest: TimedEvent = [
+  90,
+  { type: 'run.paused', code: 'asked', headline: 'paused', evidence: '', advice: 'proxroll resume' },
+];
 
 test('estimates the end although a long step of a guest has never been measured', () => {
   const node = 'ct 200 (web)';

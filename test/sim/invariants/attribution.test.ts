@@ -306,8 +306,8 @@ test('invariant 25 blames the run for rebooting a node after its Ceph restarts, 
 
 test('invariant 32 accepts a leftover silence only while the warning about it stands', () => {
   const leftover = 'silences could not be ended, and are left to expire';
-  const warns = (what: string, more: object = {}): Entry => ({
-    journal: { type: 'warned', subject: 'Alertmanager', what, next: '', ...more },
+  const warns = (headline: string, more: object = {}): Entry => ({
+    journal: { type: 'warned', subject: 'Alertmanager', headline, advice: '', ...more },
   });
   const isBroken = (...warnings: readonly Entry[]): boolean => {
     const end: Entry = { journal: { type: 'run.finished', patched: [], left: [] } };

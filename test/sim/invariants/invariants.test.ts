@@ -34,7 +34,7 @@ const planned = (kind: 'upgrade'): JournalEvent => ({
   wave: 'before:pve1',
   steps: [{ id: `pve/pve1/${kind}`, kind, node: 'pve1', why: '', set: { changes: [], removals: [], keptBack: [] } }],
 });
-const paused: JournalEvent = { type: 'run.paused', code: 'upgrade.deadline', what: 'too slow', seen: '', next: 'resume' };
+const paused: JournalEvent = { type: 'run.paused', code: 'upgrade.deadline', headline: 'too slow', evidence: '', advice: 'resume' };
 const began: JournalEvent = { type: 'run.began', run: 'r', node: 'pve1', bootId: 'b', version: '0', cluster: 'prod', only: [] };
 
 interface Planted {

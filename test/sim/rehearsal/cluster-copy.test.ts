@@ -219,8 +219,8 @@ for (const [what, world] of [
   });
 
 /** Masks durations in the evidence, because they differ slightly between the two discoveries. */
-function withoutAges({ seen, ...finding }: { readonly seen: string }): object {
-  return { ...finding, seen: seen.replaceAll(/\d+(\.\d+)? ?(ms|s)\b/g, 'SOME TIME') };
+function withoutAges({ evidence, ...finding }: { readonly evidence: string }): object {
+  return { ...finding, evidence: evidence.replaceAll(/\d+(\.\d+)? ?(ms|s)\b/g, 'SOME TIME') };
 }
 
 const runs: readonly (readonly [what: string, world: WorldSpec, keys?: unknown])[] = [
@@ -314,8 +314,8 @@ const output: readonly (readonly [what: string, seen: ReturnType<typeof clusterS
     /^sizes of packages and local disks/,
   ],
 ];
-for (const [what, seen, text] of output)
-  test(`reports what the copy does not reproduce: ${what}`, () => {
+for (const [headline, seen, text] of output)
+  test(`reports what the copy does not reproduce: ${headline}`, () => {
     const { missing } = buildClusterCopy(seen);
     assert.ok(
       missing.some((line) => text.test(line)),

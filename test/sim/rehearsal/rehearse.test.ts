@@ -229,7 +229,7 @@ test('gives the same advice as a full rehearsal when apt stays locked', async ()
     const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
     const { end: whole } = (await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed;
     assert.ok(small?.kind === 'paused' && whole.kind === 'paused', words);
-    assert.equal(small.next, whole.next);
+    assert.equal(small.advice, whole.advice);
   }
 });
 

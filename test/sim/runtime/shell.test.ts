@@ -103,8 +103,8 @@ const faults: readonly (readonly [
   ],
   ['never answered', { kind: 'never' }, (answer) => assert.equal(answer, 'no-answer')],
 ];
-for (const [what, does, seen] of faults)
-  test(`a call can be ${what}`, async () => {
+for (const [headline, does, seen] of faults)
+  test(`a call can be ${headline}`, async () => {
     const { world, clock } = createTestWorld(threeNodeWorld);
     const calls = new CallFaultInjector();
     calls.arm({ host: 'pve2', command: 'systemd-run', does });

@@ -19,8 +19,11 @@ const replace: MachineStepHandler = {
     if (bulbs.get(node) === 'old') bulbs.set(node, 'new');
     return Promise.resolve();
   },
-  probe: ({ node }) => Promise.resolve(bulbs.get(node) === 'new' ? { yes: true } : { yes: false, seen: 'it is dark' }),
-  onTimeout: ({ node }, seen) => ({ code: 'upgrade.deadline', reason: { what: `${node} does not light`, seen, next: `look at ${node}` } }),
+  probe: ({ node }) => Promise.resolve(bulbs.get(node) === 'new' ? { yes: true } : { yes: false, evidence: 'it is dark' }),
+  onTimeout: ({ node }, evidence) => ({
+    code: 'upgrade.deadline',
+    reason: { headline: `${node} does not light`, evidence, advice: `look at ${node}` },
+  }),
 };
 
 export const lamps: MachinePatchStage = {

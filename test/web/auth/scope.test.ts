@@ -39,7 +39,7 @@ for (const [title, given, expected] of [
   test(`finds the scope of ${title}`, () => assert.deepEqual(getPlanPermissionScope(given), expected));
 
 const paused = toRunState(untilPaused);
-const pause = { atMs: 0, what: '', seen: '', next: '' };
+const pause = { atMs: 0, headline: '', evidence: '', advice: '' };
 const onPve1 = { plan: { ...empty, nodePlans: [track('pve1')] }, temporaryChanges: [], guests: [] };
 const withGuests = (...guests: readonly number[]) => ({ nodes: ['pve1'], guests, patchedGuests: [] });
 

@@ -83,7 +83,7 @@ function buildQdeviceFacts(status: QuorumStatus, device: QdeviceState): QdeviceF
     kind: 'configured',
     votes: status.qdeviceVotes ?? 0,
     trusted: connected && alive,
-    seen: `QDevice state: ${state}; QDevice status flags of each node: ${members.join(', ')}`,
+    evidence: `QDevice state: ${state}; QDevice status flags of each node: ${members.join(', ')}`,
     ...(device.kind === 'configured' && device.host !== undefined ? { host: device.host } : {}),
   };
 }

@@ -34,8 +34,8 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
   what: string,
   { remember, run, satisfied }: CertificateStepDefinition<R>,
 ): MachineStepHandler {
-  const createFailure = (step: MachineStep, seen: string, next: string): PauseError => {
-    return new PauseError('certificate.failed', { what: `${step.node} ${what}`, seen, next });
+  const createFailure = (step: MachineStep, evidence: string, advice: string): PauseError => {
+    return new PauseError('certificate.failed', { headline: `${step.node} ${what}`, evidence, advice });
   };
   const withTarget = async <T>(step: MachineStep, context: RunContext, action: (input: CertificateStepInput) => Promise<T>): Promise<T> => {
     const name = step.certificate ?? '';
@@ -50,8 +50,8 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
         target: await openCertificateTarget(name, settings, context.runtime, context.getClusterState()),
       });
     } catch (error) {
-      if (error instanceof CertificateTargetError) throw createFailure(step, error.why, error.next);
-      if (error instanceof WebServiceError && error.kind === 'refused') throw createFailure(step, error.message, error.next);
+      if (error instanceof CertificateTargetError) throw createFailure(step, error.why, error.advice);
+      if (error instanceof WebServiceError && error.kind === 'refused') throw createFailure(step, error.message, error.advice);
       throw error;
     }
   };
@@ -60,8 +60,8 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
     run: (step, memo, context) => withTarget(step, context, (input) => run(input, memo)),
     probe: (step, memo, context) => withTarget(step, context, (input) => satisfied(input, memo)),
     pollMs: 2000,
-    onTimeout: (step, seen, next = 'fix the problem, then run: proxroll run --stage certificates') => {
-      const { code, reason } = createFailure(step, seen, next);
+    onTimeout: (step, evidence, advice = 'fix the problem, then run: proxroll run --stage certificates') => {
+      const { code, reason } = createFailure(step, evidence, advice);
       return { code, reason };
     },
   };

@@ -59,7 +59,7 @@ export const deployCertificateHandler = defineCertificateStep<CertificateDeploym
       Promise.resolve(
         getInstalledCertificate(target)?.fingerprint === fingerprint
           ? { yes: true }
-          : { yes: false, seen: 'the previous certificate is still installed', again: true },
+          : { yes: false, evidence: 'the previous certificate is still installed', again: true },
       ),
   },
 );
@@ -76,7 +76,7 @@ export const restoreCertificateHandler = defineCertificateStep(
     satisfied: async ({ context, target, step }) => {
       const { before = '', names = [], shown = [] } = getCertificateDeploymentRecord(step, context) ?? {};
       if (getInstalledCertificate(target)?.fingerprint !== before)
-        return { yes: false, seen: 'the new certificate is still installed', again: true };
+        return { yes: false, evidence: 'the new certificate is still installed', again: true };
       const served = await fetchServedCertificates(target, context.runtime.ports.net);
       const changedNames = names.filter((name, index) => {
         const entry = served.find((candidate) => candidate.name === name);
@@ -85,7 +85,7 @@ export const restoreCertificateHandler = defineCertificateStep(
       });
       return changedNames.length === 0
         ? { yes: true }
-        : { yes: false, seen: `${changedNames.join(', ')} serves a different certificate than before` };
+        : { yes: false, evidence: `${changedNames.join(', ')} serves a different certificate than before` };
     },
   },
 );
@@ -97,7 +97,7 @@ export const deleteUnusedKeysHandler = defineCertificateStep(
     run: ({ target: { hostShell, files } }) => deleteUnusedKeyFiles(hostShell, files),
     satisfied: async ({ target: { hostShell, files } }) => {
       const remaining = await runQuery(hostShell, unusedKeyFilesQuery(files));
-      return remaining.length === 0 ? { yes: true } : { yes: false, seen: `not deleted: ${remaining.join(', ')}`, again: true };
+      return remaining.length === 0 ? { yes: true } : { yes: false, evidence: `not deleted: ${remaining.join(', ')}`, again: true };
     },
   },
 );
@@ -136,15 +136,15 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
       const mismatches = listServedCertificateMismatches(await fetchServedCertificates(target, net), fingerprint);
       if (target.names.length > 0 && mismatches.length === 0) return { yes: true, detail: target.names.join(', ') };
       const waitedMs = clock.elapsed() - (getLastReloadTimes(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
-      if (waitedMs < handoverMs && target.names.length > 0) return { yes: false, seen: mismatches.join('; ') };
+      if (waitedMs < handoverMs && target.names.length > 0) return { yes: false, evidence: mismatches.join('; ') };
       // If this is the server's first certificate, the server may not be configured to use it yet. That is a warning and not a failure.
       if (target.names.length > 0 && !(first && mismatches.length === target.names.length))
-        return { yes: false, seen: mismatches.join('; '), again: true };
+        return { yes: false, evidence: mismatches.join('; '), again: true };
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: 'the certificate is installed, but no server uses it yet',
-        next:
+        headline: 'the certificate is installed, but no server uses it yet',
+        advice:
           target.needsCaCertificate === true
             ? 'assign the certificate to your proxy hosts in Nginx Proxy Manager'
             : `configure your server to use ${target.files.certificate}`,

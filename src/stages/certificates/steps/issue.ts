@@ -78,15 +78,15 @@ export const issueCertificateHandler = defineCertificateStep(
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, after which clients will reject this certificate`,
-          next: 'create a new CA before that date and install it on your clients',
+          headline: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, after which clients will reject this certificate`,
+          advice: 'create a new CA before that date and install it on your clients',
         });
       if (leaf.validUntilMs - nowMs < minLifetimeMs)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the CA issued a certificate that is valid for only ${formatCertificateTimeLeft(leaf.validUntilMs - nowMs)}`,
-          next: "raise the CA's maximum lifetime (step-ca: maxTLSCertDuration), or run proxroll more often",
+          headline: `the CA issued a certificate that is valid for only ${formatCertificateTimeLeft(leaf.validUntilMs - nowMs)}`,
+          advice: "raise the CA's maximum lifetime (step-ca: maxTLSCertDuration), or run proxroll more often",
         });
     },
     satisfied: async ({ context, settings, target: { hostShell, files } }) => {
@@ -95,7 +95,7 @@ export const issueCertificateHandler = defineCertificateStep(
       const [leaf] = parseCertificateChain(certificate) ?? [];
       const isComplete = publicKey !== undefined && leaf !== undefined && certificateHasPublicKey(leaf, publicKey);
       if (!isComplete || getCertificateRenewalReason(leaf, settings.names, context.runtime.ports.clock.now()) !== undefined)
-        return { yes: false, seen: 'there is no new certificate yet', again: true };
+        return { yes: false, evidence: 'there is no new certificate yet', again: true };
       return { yes: true, detail: `valid until ${new Date(leaf.validUntilMs).toISOString().slice(0, 10)}` };
     },
   },

@@ -56,7 +56,7 @@ export async function openProxyManagerTarget(
       if (await manager.reloadNginx(all, entry)) return;
     } catch (error) {
       if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
-      if (guestShell === undefined || settings.container === undefined) throw new CertificateTargetError(error.message, error.next);
+      if (guestShell === undefined || settings.container === undefined) throw new CertificateTargetError(error.message, error.advice);
     }
     if (guestShell === undefined || settings.container === undefined)
       throw new CertificateTargetError(

@@ -36,7 +36,7 @@ export class CertificateTargetError extends Error {
   override readonly name = 'Misplaced';
   constructor(
     readonly why: string,
-    readonly next: string,
+    readonly advice: string,
   ) {
     super(why);
   }

@@ -51,14 +51,14 @@ export const configureExporterHandler: MachineStepHandler = {
   probe: async (step, _memo, context) => {
     const { id, state } = await resolveHostAndReadExporterState(step, context);
     if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
-      return { yes: false, seen: 'the settings have not been written yet', again: true };
-    if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
+      return { yes: false, evidence: 'the settings have not been written yet', again: true };
+    if (state.service.starts !== 'yes') return { yes: false, evidence: 'the exporter service is not enabled at boot', again: true };
     // A service that keeps crashing does not fail this step. The later verification step detects the crash and reports its cause.
     if (state.service.status !== 'running')
-      return state.service.status === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
+      return state.service.status === 'down' ? { yes: false, evidence: 'the exporter service is not running', again: true } : { yes: true };
     return exporterRunsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
       ? { yes: true }
-      : { yes: false, seen: 'the exporter is still running with its old settings', again: true };
+      : { yes: false, evidence: 'the exporter is still running with its old settings', again: true };
   },
   onTimeout: createPauseOnTimeoutHandler(
     'rejoin.deadline',

@@ -46,7 +46,7 @@ export const refreshExporterPackageListsHandler: MachineStepHandler = {
     const { id } = await resolveExporterHostShell(step, context);
     return refreshListsHandler.probe({ node: id.on }, memo, context);
   },
-  onTimeout: (step, seen, next) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, seen, next),
+  onTimeout: (step, evidence, advice) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, evidence, advice),
 };
 
 export const installExporterHandler: MachineStepHandler = {
@@ -94,17 +94,17 @@ export const installExporterHandler: MachineStepHandler = {
       if (wasDpkgBusyDuringAudit(audit)) return buildPackageLockWaitResult('dpkg', id.on, 'another process');
       return {
         yes: false,
-        seen: packageState.status === 'half' ? 'the package is only partly installed' : 'the package is not installed',
+        evidence: packageState.status === 'half' ? 'the package is only partly installed' : 'the package is not installed',
         again: true,
       };
     }
     if (state.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', id.on, state.failure.by);
     if (state.killed || state.failure.kind === 'interrupted')
-      return { yes: false, seen: `apt-get was interrupted: ${state.cause}`, again: true };
+      return { yes: false, evidence: `apt-get was interrupted: ${state.cause}`, again: true };
     throw new PauseError('upgrade.failed', {
-      what: `${getExporterPackageName(id.kind)} could not be installed on ${id.on}`,
-      seen: state.cause,
-      next: `on ${id.on}: ${formatDpkgRepairCommands('')}; then: proxroll run --stage exporters`,
+      headline: `${getExporterPackageName(id.kind)} could not be installed on ${id.on}`,
+      evidence: state.cause,
+      advice: `on ${id.on}: ${formatDpkgRepairCommands('')}; then: proxroll run --stage exporters`,
     });
   },
   onTimeout: createPauseOnTimeoutHandler(
@@ -131,9 +131,9 @@ function mayRepair(audit: string, { kind }: ExporterWithHostShell['id'], wasDpkg
 
 function createUnfinishedPackagesPause({ on }: ExporterWithHostShell['id'], audit: string): PauseError {
   return new PauseError('upgrade.failed', {
-    what: `the exporter was not installed, because dpkg on ${on} has partially installed packages`,
-    seen: formatDpkgAudit(audit),
-    next: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
+    headline: `the exporter was not installed, because dpkg on ${on} has partially installed packages`,
+    evidence: formatDpkgAudit(audit),
+    advice: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
   });
 }
 
@@ -143,9 +143,9 @@ export async function assertExporterPortFree(step: MachineStep, context: RunCont
   const conflict = findExporterPortConflict(exporter.id, exporter.state);
   if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
-    what: `the port for ${step.node} is already in use`,
-    seen: `it is used by ${conflict}`,
-    next: formatExporterPortConflictHint(exporter.id.kind),
+    headline: `the port for ${step.node} is already in use`,
+    evidence: `it is used by ${conflict}`,
+    advice: formatExporterPortConflictHint(exporter.id.kind),
   });
 }
 

@@ -43,8 +43,8 @@ export function planExporterUndo(
       },
     ],
     undone: isNew
-      ? `the exporter was disabled but is still installed; next: ${reason.next}`
-      : `the previous settings were restored; next: ${reason.next}`,
+      ? `the exporter was disabled but is still installed; next: ${reason.advice}`
+      : `the previous settings were restored; next: ${reason.advice}`,
   };
 }
 
@@ -73,11 +73,11 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   probe: async (step, memo, context) => {
     const { state } = await resolveHostAndReadExporterState(step, context);
     const problem = findUnrestoredSetting(memo as PreviousExporterSettings, state);
-    return problem === undefined ? { yes: true } : { yes: false, seen: problem, again: true };
+    return problem === undefined ? { yes: true } : { yes: false, evidence: problem, again: true };
   },
-  onTimeout: (step, seen) => {
-    const { code, reason } = describeExporterTimeout(step, seen);
-    return { code, reason: { ...reason, what: `the previous settings of ${step.node} could not be restored` } };
+  onTimeout: (step, evidence) => {
+    const { code, reason } = describeExporterTimeout(step, evidence);
+    return { code, reason: { ...reason, headline: `the previous settings of ${step.node} could not be restored` } };
   },
 };
 
@@ -109,7 +109,7 @@ export const disableExporterHandler: MachineStepHandler = {
     const { service } = (await resolveHostAndReadExporterState(step, context)).state;
     return service.status === 'down' && service.starts !== 'yes'
       ? { yes: true }
-      : { yes: false, seen: 'the exporter service is still running or enabled', again: true };
+      : { yes: false, evidence: 'the exporter service is still running or enabled', again: true };
   },
   onTimeout: restoreExporterSettingsHandler.onTimeout,
 };

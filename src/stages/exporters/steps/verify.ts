@@ -55,22 +55,22 @@ export const verifyExporterHandler: MachineStepHandler = {
     if (problem === undefined)
       return unchangedMs >= stableForMs
         ? { yes: true }
-        : { yes: false, seen: 'the exporter is responding; checking that it keeps running' };
+        : { yes: false, evidence: 'the exporter is responding; checking that it keeps running' };
     // Waiting is pointless for a service in the `failed` state, because systemd will not restart it.
-    if (state.service.status !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
+    if (state.service.status !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, evidence: problem };
     throw new PauseError('rejoin.deadline', {
-      what: `${step.node} is not working`,
-      seen: `${problem}${await readLastLogLine(hostShell, id, state)}`,
-      next: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
+      headline: `${step.node} is not working`,
+      evidence: `${problem}${await readLastLogLine(hostShell, id, state)}`,
+      advice: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
     });
   },
   onTimeout: describeExporterTimeout,
 };
 
-export function describeExporterTimeout({ node, exporter }: MachineStep, seen: string): ReturnType<MachineStepHandler['onTimeout']> {
-  const next =
+export function describeExporterTimeout({ node, exporter }: MachineStep, evidence: string): ReturnType<MachineStepHandler['onTimeout']> {
+  const advice =
     exporter === undefined ? 'check the exporter service' : `on ${exporter.on}: systemctl status ${getExporterPackageName(exporter.kind)}`;
-  return { code: 'rejoin.deadline', reason: { what: `${node} is not working`, seen, next } };
+  return { code: 'rejoin.deadline', reason: { headline: `${node} is not working`, evidence, advice } };
 }
 
 /** Matches systemd's own log lines, which never say why the program failed. */
@@ -109,7 +109,7 @@ export const verifyPrometheusScrapeHandler: MachineStepHandler = {
     const { id, state } = await resolveHostAndReadExporterState(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
-      if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };
+      if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, evidence: targets.why };
       return succeedWithWarning(step, targets.why, 'check that Prometheus is running, then: proxroll plan --stage exporters', context);
     }
     const endpoint = getEndpoint(id, state, context);
@@ -119,17 +119,17 @@ export const verifyPrometheusScrapeHandler: MachineStepHandler = {
     const problem = findPrometheusScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
     if (problem === undefined) return { yes: true, detail: 'up in Prometheus' };
     if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.lift ?? '', context);
-    if (scrapedSince.length === 0) return { yes: false, seen: 'Prometheus has not scraped the exporter since the change' };
-    if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, seen: problem.why };
+    if (scrapedSince.length === 0) return { yes: false, evidence: 'Prometheus has not scraped the exporter since the change' };
+    if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, evidence: problem.why };
     throw new PauseError('rejoin.deadline', {
-      what: `${step.node} is not reachable from Prometheus`,
-      seen: problem.why,
-      next: problem.lift ?? '',
+      headline: `${step.node} is not reachable from Prometheus`,
+      evidence: problem.why,
+      advice: problem.lift ?? '',
     });
   },
-  onTimeout: (step, seen) => {
-    const { reason } = describeExporterTimeout(step, seen);
-    return { code: 'host.silent', reason: { ...reason, what: `could not confirm that Prometheus scrapes ${step.node}` } };
+  onTimeout: (step, evidence) => {
+    const { reason } = describeExporterTimeout(step, evidence);
+    return { code: 'host.silent', reason: { ...reason, headline: `could not confirm that Prometheus scrapes ${step.node}` } };
   },
 };
 
@@ -138,7 +138,7 @@ function getEndpoint(id: ExporterWithHostShell['id'], state: ExporterState, { ru
 }
 
 /** A problem on the Prometheus side is only a warning, because the exporter itself works. */
-async function succeedWithWarning({ node }: MachineStep, what: string, next: string, context: RunContext): Promise<StepProbeResult> {
-  await context.record({ type: 'warned', subject: node, what, next });
+async function succeedWithWarning({ node }: MachineStep, headline: string, advice: string, context: RunContext): Promise<StepProbeResult> {
+  await context.record({ type: 'warned', subject: node, headline, advice });
   return { yes: true, detail: 'not scraped by Prometheus yet' };
 }

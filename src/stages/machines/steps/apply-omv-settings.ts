@@ -61,25 +61,26 @@ export const applyOmvSettingsHandler = defineMachineStep(
       const { ours, theirs, network } = await readPendingModules(step, context);
       if (job.kind === 'failed')
         throw new PauseError('upgrade.incomplete', {
-          what: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
-          seen: job.cause,
-          next: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
+          headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
+          evidence: job.cause,
+          advice: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
         });
       if (ours.length > 0)
-        return { yes: false, seen: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
+        return { yes: false, evidence: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
       if (theirs.length > 0)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `the OpenMediaVault settings for ${theirs.join(', ')} were not applied, because they already had pending changes before the upgrade`,
-          next: 'review and apply the pending changes in the OpenMediaVault web interface',
+          headline: `the OpenMediaVault settings for ${theirs.join(', ')} were not applied, because they already had pending changes before the upgrade`,
+          advice: 'review and apply the pending changes in the OpenMediaVault web interface',
         });
       if (network.length > 0)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `OpenMediaVault has pending network changes (${network.join(', ')}); they were not applied, because they could make the machine unreachable`,
-          next: 'check that Network > Interfaces in its web interface lists every interface with its address, then apply the pending changes while you have console access',
+          headline: `OpenMediaVault has pending network changes (${network.join(', ')}); they were not applied, because they could make the machine unreachable`,
+          advice:
+            'check that Network > Interfaces in its web interface lists every interface with its address, then apply the pending changes while you have console access',
         });
       return { yes: true };
     },

@@ -78,9 +78,9 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         context,
         ({ guest, job }) =>
           new PauseError('check.blocked', {
-            what: `${guest.title} did not shut down, so ${step.node} was not patched`,
-            seen: job.cause,
-            next: `shut the guest down manually on ${guest.node}; then: proxroll run`,
+            headline: `${guest.title} did not shut down, so ${step.node} was not patched`,
+            evidence: job.cause,
+            advice: `shut the guest down manually on ${guest.node}; then: proxroll run`,
           }),
       ),
     onTimeout: createPauseOnTimeoutHandler(

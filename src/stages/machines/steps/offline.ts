@@ -38,7 +38,7 @@ export const bringStorageServerOnlineHandler = defineMachineStep(
     },
     probe: async (step, _memo, context) => {
       const { offline } = await readServices(step, context);
-      if (offline.length > 0) return { yes: false, seen: `${offline.join(', ')} is still offline`, again: true };
+      if (offline.length > 0) return { yes: false, evidence: `${offline.join(', ')} is still offline`, again: true };
       const change = findOfflineChange(step, context);
       if (change !== undefined) await context.record({ type: 'change.reverted', change });
       return { yes: true };
@@ -86,10 +86,10 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
     },
     probe: async (step, _memo, context) => {
       const { online } = await readServices(step, context);
-      if (online.length > 0) return { yes: false, seen: `${online.join(', ')} is still online`, again: true };
+      if (online.length > 0) return { yes: false, evidence: `${online.join(', ')} is still online`, again: true };
       const activities = await listStorageServerActivities(step, context);
       // A task may have begun just before the server went offline. The disruption gate waits for it before the next attempt.
-      return activities.length === 0 ? { yes: true } : { yes: false, seen: formatStorageServerActivities(activities), again: true };
+      return activities.length === 0 ? { yes: true } : { yes: false, evidence: formatStorageServerActivities(activities), again: true };
     },
     onTimeout: pauseOnBusyStorageServerTimeout,
   },
@@ -144,5 +144,5 @@ async function isServing(step: MachineStep, context: RunContext): Promise<boolea
 async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
   await takeStorageServerOfflineHandler.run(step, {}, context);
   const result = await takeStorageServerOfflineHandler.probe(step, {}, context);
-  if (!result.yes) throw new StepNotAllowedError(result.seen);
+  if (!result.yes) throw new StepNotAllowedError(result.evidence);
 }

@@ -126,7 +126,7 @@ function waitWhileInUse(step: MachineStep, _memo: unknown, context: RunContext):
     await refreshMachineConnectionTarget(step, context);
     const observed = await observeServer(step, context);
     if (observed.state === 'idle') return { value: { yes: true } };
-    if (observed.state === 'unconfirmed') return { value: { yes: false, seen: idleOnceMessage, afterMs: observed.afterMs } };
+    if (observed.state === 'unconfirmed') return { value: { yes: false, evidence: idleOnceMessage, afterMs: observed.afterMs } };
     await confirmStepAllowed(step, context);
     return {
       waitingFor: `the server to be idle: ${observed.by}`,

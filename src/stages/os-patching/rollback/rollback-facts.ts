@@ -64,14 +64,14 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
   if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)
     throw new PauseError('check.blocked', {
-      what: `the interrupted rollback of ${step.node} was not repeated, and only some of its disks may have been rolled back`,
-      seen: refusalTexts[decision.reason],
-      next: formatRevertCommand(change),
+      headline: `the interrupted rollback of ${step.node} was not repeated, and only some of its disks may have been rolled back`,
+      evidence: refusalTexts[decision.reason],
+      advice: formatRevertCommand(change),
     });
   throw new PauseError('check.blocked', {
-    what: `${step.node} was not rolled back automatically`,
-    seen: refusalTexts[decision.reason],
-    next: 'repair the guest, or roll it back manually',
+    headline: `${step.node} was not rolled back automatically`,
+    evidence: refusalTexts[decision.reason],
+    advice: 'repair the guest, or roll it back manually',
   });
 }
 

@@ -52,7 +52,7 @@ export function planGuestRollback(
   const firstStarted = upgradeWords.find((word) => getStatus(word) !== 'waiting');
   const failedWord = getStepKindWithoutStage(step.kind);
   if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))
-    return { steps: [drop], undone: `the guest was not changed; next: ${reason.next}` };
+    return { steps: [drop], undone: `the guest was not changed; next: ${reason.advice}` };
   const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', node);
   const failure = { code, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
@@ -136,7 +136,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
       return (
         (await recoverUnfinishedRollback(step, tool, name, context)) ?? {
           yes: false,
-          seen: 'the rollback has not started',
+          evidence: 'the rollback has not started',
           again: true,
         }
       );
@@ -160,9 +160,9 @@ export const startAfterRollbackHandler = defineMachineStep(
         context,
         ({ job }) =>
           new PauseError('rejoin.deadline', {
-            what: `${step.node} failed to start`,
-            seen: job.cause,
-            next: "check the guest's task log in Proxmox VE",
+            headline: `${step.node} failed to start`,
+            evidence: job.cause,
+            advice: "check the guest's task log in Proxmox VE",
           }),
       ),
     onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),

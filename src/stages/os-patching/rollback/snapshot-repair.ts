@@ -55,17 +55,17 @@ export async function repairSnapshotLeftovers(
   const { name: host } = hostShell.host;
   // A node without quorum cannot change a guest's configuration.
   if (context.getClusterState().membership.kind !== 'lone' && !(await runQuery(hostShell, quorumQuery)).quorate)
-    return { yes: false, seen: `${host} has no quorum yet` };
+    return { yes: false, evidence: `${host} has no quorum yet` };
   const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find((other) => other.id === `${guest.vmid}`);
-  if (task !== undefined) return { yes: false, seen: `another task is running for ${node} (${task.type} on ${task.node})` };
+  if (task !== undefined) return { yes: false, evidence: `another task is running for ${node} (${task.type} on ${task.node})` };
   const { ownLock, repair } = leftovers;
   const cause = `a snapshot operation on ${host} did not finish`;
   const what =
     ownLock === undefined ? `left ${name} incomplete; deleting it` : `left the guest locked (${ownLock}); removing the stale lock`;
-  await context.record({ type: 'warned', subject: node, what: `${cause} and ${what}`, next: '' });
+  await context.record({ type: 'warned', subject: node, headline: `${cause} and ${what}`, advice: '' });
   await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
   tried.add(id);
-  return { yes: false, seen: `${host} is repairing the snapshot` };
+  return { yes: false, evidence: `${host} is repairing the snapshot` };
 }
 
 /** Returns the commands with which an administrator removes the run's snapshot, and its lock if it has left one. */
@@ -102,13 +102,13 @@ export async function recoverUnfinishedRollback(
   if (repair !== undefined || job.kind !== 'failed') return repair;
   // Proxmox VE locks the guest before it touches a disk. After any other attempt, somebody may have removed that lock.
   if (getRollbackProgress(context).get(step.id) === 'first-attempt') await recordUnfinishedRollback(step, undefined, context);
-  const what = `${step.node} could not be rolled back to its snapshot`;
+  const headline = `${step.node} could not be rolled back to its snapshot`;
   if (findUnfinishedRollback(context.state(), guest.vmid) === undefined)
-    throw new PauseError('rejoin.deadline', { what, seen: job.cause, next: "check the guest's task log in Proxmox VE" });
+    throw new PauseError('rejoin.deadline', { headline, evidence: job.cause, advice: "check the guest's task log in Proxmox VE" });
   throw new PauseError('rejoin.deadline', {
-    what: `${what}, and stays ${leftovers.kind === 'none' ? 'stopped' : 'locked'} because only some of its disks may have been rolled back`,
-    seen: job.cause,
-    next: `fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
+    headline: `${headline}, and stays ${leftovers.kind === 'none' ? 'stopped' : 'locked'} because only some of its disks may have been rolled back`,
+    evidence: job.cause,
+    advice: `fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
   });
 }
 

@@ -54,7 +54,8 @@ export const takeSnapshotHandler = defineGuestJobStep(
     satisfied: async (step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
       if (tool.job.kind === 'failed') throw createSnapshotFailure(step, tool.job.cause, lacksSnapshotSupport(tool.job.log));
-      if (!(await listProxrollSnapshots(tool)).includes(name)) return { yes: false, seen: 'the snapshot does not exist yet', again: true };
+      if (!(await listProxrollSnapshots(tool)).includes(name))
+        return { yes: false, evidence: 'the snapshot does not exist yet', again: true };
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
       // The job's result is lost, and an unfinished snapshot is listed like any other.
       const leftovers = await readSnapshotLeftovers(tool, name, 'create');
@@ -71,11 +72,11 @@ export const takeSnapshotHandler = defineGuestJobStep(
   },
 );
 
-function createSnapshotFailure({ node }: MachineStep, seen: string, isUnsupported: boolean): PauseError {
+function createSnapshotFailure({ node }: MachineStep, evidence: string, isUnsupported: boolean): PauseError {
   return new PauseError('protect.failed', {
-    what: `the snapshot of ${node} failed, so the guest was not patched`,
-    seen,
-    next: isUnsupported
+    headline: `the snapshot of ${node} failed, so the guest was not patched`,
+    evidence,
+    advice: isUnsupported
       ? 'move its disks to a storage that supports snapshots, or remove snapshot: true from the configuration'
       : "check the guest's task log in Proxmox VE",
   });
@@ -104,7 +105,7 @@ export async function planFailedSnapshotCleanUp(
     deleteSnapshotHandler,
     'removing what the failed snapshot has left',
   );
-  return { steps: [{ ...drop, guest }], undone: `the guest was not changed; next: ${reason.next}` };
+  return { steps: [{ ...drop, guest }], undone: `the guest was not changed; next: ${reason.advice}` };
 }
 
 export const deleteSnapshotHandler = defineGuestJobStep(
@@ -127,14 +128,14 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
       if (repair !== undefined) return repair;
       const isOver = job.kind === 'failed' || (job.kind === 'succeeded' && leftovers.kind === 'manual');
-      if (!isOver) return { yes: false, seen: `snapshot ${name} still exists`, again: true };
+      if (!isOver) return { yes: false, evidence: `snapshot ${name} still exists`, again: true };
       const locked = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? ' and keeps the guest locked' : '';
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: `snapshot ${name} could not be deleted${locked}: ${job.kind === 'failed' ? job.cause : `see the guest's task log in Proxmox VE`}`,
-        next: `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
+        headline: `snapshot ${name} could not be deleted${locked}: ${job.kind === 'failed' ? job.cause : `see the guest's task log in Proxmox VE`}`,
+        advice: `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
       });
       return { yes: true, detail: 'the snapshot still exists' };
     },
@@ -160,8 +161,8 @@ async function warnOfEarlierSnapshots(
     await context.record({
       type: 'warned',
       subject: step.node,
-      what: `snapshot ${name} from an earlier run still exists`,
-      next: `when you no longer need it, delete it on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+      headline: `snapshot ${name} from an earlier run still exists`,
+      advice: `when you no longer need it, delete it on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
     });
 }
 

@@ -31,9 +31,9 @@ export async function classifyGuestStartFailure(
     areStoragesActive: wereStoragesActive && (await areStoragesActive(step, context)),
   });
   return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
-    what: `${step.node} was shut down for its restart and failed to start again`,
-    seen: cause,
-    next: `check the task log in Proxmox VE, then start the guest manually on ${hostShell.host.name}`,
+    headline: `${step.node} was shut down for its restart and failed to start again`,
+    evidence: cause,
+    advice: `check the task log in Proxmox VE, then start the guest manually on ${hostShell.host.name}`,
   });
 }
 

@@ -47,12 +47,12 @@ export const downloadMachinePackagesHandler = defineMachineStep(
             ...buildPackageLockWaitResult('dpkg', node, `another process that is installing ${listPackagesInDpkgAudit(audit).join(', ')}`),
             afterMs: 60_000,
           };
-        return { yes: false, seen: `${unit} is not running on ${node}`, again: true };
+        return { yes: false, evidence: `${unit} is not running on ${node}`, again: true };
       }
       await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
       if (job.failure.kind === 'locked') return { ...buildPackageLockWaitResult('apt', node, job.failure.by), afterMs: 60_000 };
-      return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+      return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
     },
     onTimeout: createPauseOnTimeoutHandler(
       'fetch.failed',
@@ -82,7 +82,7 @@ export const upgradeMachineHandler = defineMachineStep(propertiesByStepKind.upgr
       throw new PauseError('check.blocked', error.draft);
     }
   },
-  onTimeout: (step, seen, next) => aptUpgradeHandler.onTimeout(withPackageSet(step), seen, next),
+  onTimeout: (step, evidence, advice) => aptUpgradeHandler.onTimeout(withPackageSet(step), evidence, advice),
 });
 
 export const cleanUpMachineHandler = defineMachineStep(

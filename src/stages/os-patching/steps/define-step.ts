@@ -35,8 +35,8 @@ export async function refreshMachineConnectionTarget(step: MachineStep, context:
   context.hosts.registerMachine(title, { through: { node: context.hosts.get(location.node), ...guest }, ...access });
 }
 
-function createMachineGonePause(title: string, seen: string, next: string): PauseError {
-  return new PauseError('guest.lost', { what: `${title} can no longer be found`, seen, next });
+function createMachineGonePause(title: string, evidence: string, advice: string): PauseError {
+  return new PauseError('guest.lost', { headline: `${title} can no longer be found`, evidence, advice });
 }
 
 /**

@@ -31,15 +31,15 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
       probe: async ({ node }, _memo, context) => {
         const [hostShell, unit] = [getHostShell(context, node), packageListRefreshUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
-        if (job.kind === 'absent') return { yes: false, seen: `${tool} is not running on ${node}`, again: true };
+        if (job.kind === 'absent') return { yes: false, evidence: `${tool} is not running on ${node}`, again: true };
         if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
-        if (databaseLockedPattern.test(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+        if (databaseLockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
         throw new PauseError('refresh.failed', {
-          what: `${refreshArgv.join(' ')} failed on ${node}`,
-          seen: job.cause,
-          next: 'fix the package repositories on the machine; then: proxroll run',
+          headline: `${refreshArgv.join(' ')} failed on ${node}`,
+          evidence: job.cause,
+          advice: 'fix the package repositories on the machine; then: proxroll run',
         });
       },
       onTimeout: createPauseOnTimeoutHandler(
@@ -93,20 +93,20 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
             await context.record({
               type: 'warned',
               subject: node,
-              what: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
-              next: `see ${buildMachineLogFileName('upgrade', node)} in the run's folder`,
+              headline: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
+              advice: `see ${buildMachineLogFileName('upgrade', node)} in the run's folder`,
             });
           return { yes: true, detail: pluralize(set.changes.length, 'package') };
         }
-        if (job.kind === 'absent') return { yes: false, seen: `not installed: ${remaining.join(', ')}`, again: true };
+        if (job.kind === 'absent') return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true };
         if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
-          return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+          return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         const isUntouched = remaining.length === set.changes.length;
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
-          what: `${tool} did not install ${remaining.join(', ')} on ${node}`,
-          seen: job.kind === 'failed' ? job.cause : 'no error was reported',
-          next: `on the machine: ${tool} upgrade`,
+          headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,
+          evidence: job.kind === 'failed' ? job.cause : 'no error was reported',
+          advice: `on the machine: ${tool} upgrade`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(

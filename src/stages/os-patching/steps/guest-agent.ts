@@ -28,8 +28,8 @@ import {
 } from '../clients/guest-agent.ts';
 import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
 
-async function continueWithoutAgent({ node }: MachineStep, why: string, next: string, context: RunContext) {
-  await context.record({ type: 'warned', subject: node, what: `the guest agent could not be set up: ${why}`, next });
+async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {
+  await context.record({ type: 'warned', subject: node, headline: `the guest agent could not be set up: ${why}`, advice });
   return { yes: true, detail: 'none' } as const;
 }
 
@@ -47,7 +47,7 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
     if (job.kind === 'working') return buildJobStillRunningResult(unit, step.node);
     if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
     if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
-    if (job.kind !== 'failed') return { yes: false, seen: `${guestAgentPackage} is not installed`, again: true };
+    if (job.kind !== 'failed') return { yes: false, evidence: `${guestAgentPackage} is not installed`, again: true };
     if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, job.failure.by);
     return continueWithoutAgent(step, job.cause, `in the VM: apt install ${guestAgentPackage}`, context);
   },

@@ -44,7 +44,7 @@ export function defineGuestJobStep(traits: StepKindProperties, { run, satisfied,
     probe: async (step, _memo, context) => {
       const tool = await readGuestJob(step, context);
       return tool.job.kind === 'working'
-        ? { yes: false, seen: `${tool.hostShell.host.name} is still running a task for this guest` }
+        ? { yes: false, evidence: `${tool.hostShell.host.name} is still running a task for this guest` }
         : satisfied(step, tool, context);
     },
   });

@@ -48,8 +48,8 @@ async function readGuestBootId(step: MachineStep, context: RunContext): Promise<
   }
 }
 
-function describeNotBack(machine: string, seen: string): PauseReason {
-  return { what: `${machine} has not come back from its restart`, seen, next: 'check its console' };
+function describeNotBack(machine: string, evidence: string): PauseReason {
+  return { headline: `${machine} has not come back from its restart`, evidence, advice: 'check its console' };
 }
 
 /**
@@ -71,7 +71,7 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
 }
 
 /** A machine that has not gone down is no worse off than before, so a timeout uses a code that never triggers a rollback. */
-const notRestarted = { yes: false, seen: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
+const notRestarted = { yes: false, evidence: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
 
 function buildRestartGoal(step: MachineStep, context: RunContext): PowerGoal {
   const state = context.state().steps.get(step.id);
@@ -87,9 +87,9 @@ function probeGuestRestart(step: MachineStep, start: string, context: RunContext
       command === 'start'
         ? classifyGuestStartFailure(step, job, context)
         : new PauseError('reboot.refused', {
-            what: `${step.node} could not be restarted`,
-            seen: job.cause,
-            next: `check whether the guest is running, then restart it manually on ${guest.node}`,
+            headline: `${step.node} could not be restarted`,
+            evidence: job.cause,
+            advice: `check whether the guest is running, then restart it manually on ${guest.node}`,
           }),
     { hasNewBootId: async () => (await readGuestBootId(step, context)) !== start },
   );
@@ -121,6 +121,6 @@ export const restartMachineHandler = defineMachineStep(
     probe: (step, { start }, context) =>
       step.guest === undefined ? probeSelfReboot(step, start, context) : probeGuestRestart(step, start, context),
     pollMs: 2000,
-    onTimeout: ({ node }, seen) => ({ code: 'reboot.deadline', reason: describeNotBack(node, seen) }),
+    onTimeout: ({ node }, evidence) => ({ code: 'reboot.deadline', reason: describeNotBack(node, evidence) }),
   },
 );

@@ -44,16 +44,16 @@ export const runUpdateCommandHandler = defineMachineStep(
     probe: async (step, _memo, context) => {
       const { node } = step;
       const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run));
-      if (job.kind === 'working') return { yes: false, seen: `the update command is still running on ${node}` };
+      if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${node}` };
       if (job.kind === 'blocked')
         throw new PauseError('check.blocked', {
-          what: `the update command of ${node} was not started`,
-          seen: 'the update command of an earlier run is still running',
-          next: 'wait until it has finished or timed out, then: proxroll run',
+          headline: `the update command of ${node} was not started`,
+          evidence: 'the update command of an earlier run is still running',
+          advice: 'wait until it has finished or timed out, then: proxroll run',
         });
       if (job.kind !== 'absent') return reportEndedJob(step, job, context);
       if (findUnchangedCommand(step, context) !== undefined)
-        return { yes: false, seen: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
+        return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
       const what = 'the update command was not run, because it was changed or removed after the plan was made';
       await recordRemainingWork(node, what, 'proxroll run', context);
       return { yes: true, detail: 'not run' };
@@ -85,10 +85,14 @@ async function reportEndedJob(step: MachineStep, job: EndedUpdateJob, context: R
   const verdict = judgeUpdateCommand(job, findUnchangedCommand(step, context));
   const output = summarizeOutput(job.output);
   if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
-  const next = `see ${logFile} in the run's folder, and run the command by hand`;
+  const advice = `see ${logFile} in the run's folder, and run the command by hand`;
   if (verdict.kind === 'failed')
-    throw new PauseError('upgrade.failed', { what: `the update command of ${node} failed`, seen: `${verdict.why}; ${output}`, next });
-  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, next, context);
+    throw new PauseError('upgrade.failed', {
+      headline: `the update command of ${node} failed`,
+      evidence: `${verdict.why}; ${output}`,
+      advice,
+    });
+  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, advice, context);
   return { yes: true, detail: 'declined' };
 }
 
@@ -104,7 +108,7 @@ function summarizeOutput(lines: readonly string[]): string {
  * Records a warning about work that was left undone on a machine. A resumed run checks the step again, so nothing is recorded if the
  * journal already has such a warning for the machine.
  */
-async function recordRemainingWork(subject: string, what: string, next: string, context: RunContext): Promise<void> {
+async function recordRemainingWork(subject: string, headline: string, advice: string, context: RunContext): Promise<void> {
   if (listRemainingWorkNotes(subject, context.state()).length > 0) return;
-  await context.record({ type: 'warned', subject, what, next, isRemainingWork: true });
+  await context.record({ type: 'warned', subject, headline, advice, isRemainingWork: true });
 }

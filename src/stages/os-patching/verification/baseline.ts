@@ -60,17 +60,17 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
       probe: async (step, before: MachineHealthBaseline, context) => {
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
         const lock = await readGuestLock(step, context);
-        if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
+        if (lock !== undefined) return { yes: false, evidence: `${step.node} is locked (${lock})` };
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
-        if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
+        if (verdict.kind !== 'proceed') return { yes: false, evidence: verdict.why };
         const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
         for (const { text } of failing)
           await context.record({
             type: 'warned',
             subject: step.node,
-            what: `the check ${text} was already failing before the upgrade`,
-            next: 'check the service, or correct the check in the configuration',
+            headline: `the check ${text} was already failing before the upgrade`,
+            advice: 'check the service, or correct the check in the configuration',
           });
         const also = containers.length === 0 ? '' : `, ${pluralize(containers.length, 'container')}`;
         return { yes: true, detail: `${pluralize(services.length, 'service')}, ${pluralize(ports.length, 'port')}${also}` };
@@ -150,29 +150,30 @@ const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnD
         const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;
         if (observations.get(key)?.worse !== damage) observations.set(key, { worse: damage, sinceMs: clock.elapsed() });
         const unchangedMs = clock.elapsed() - (observations.get(key)?.sinceMs ?? 0);
-        if (damage === '' && unchangedMs < stableForMs) return { yes: false, seen: 'all services are back; checking that they stay up' };
+        if (damage === '' && unchangedMs < stableForMs)
+          return { yes: false, evidence: 'all services are back; checking that they stay up' };
         if (damage === '') {
           await warnOfNotAutostarted(step, difference.notAutostarted, context);
           return { yes: true };
         }
         if (unchangedMs >= (isDown ? giveUpAfterMs.service : giveUpAfterMs.other)) return onDifference(step, difference, context);
-        return { yes: false, seen: damage };
+        return { yes: false, evidence: damage };
       },
       pollMs: 2000,
-      onTimeout: (step, seen) => ({ code: 'rejoin.deadline', reason: describeRegression(step, seen) }),
+      onTimeout: (step, evidence) => ({ code: 'rejoin.deadline', reason: describeRegression(step, evidence) }),
     },
   );
 
 async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
-  const what = `some services or mounts did not come back after patching, but are not configured to start at boot: ${gone.join('; ')}`;
-  await context.record({ type: 'warned', subject: node, what, next: 'start them by hand if you need them' });
+  const headline = `some services or mounts did not come back after patching, but are not configured to start at boot: ${gone.join('; ')}`;
+  await context.record({ type: 'warned', subject: node, headline, advice: 'start them by hand if you need them' });
 }
 
-function describeRegression({ node }: MachineStep, seen: string): PauseReason {
+function describeRegression({ node }: MachineStep, evidence: string): PauseReason {
   return {
-    what: `${node} was patched, but is not working as it did before`,
-    seen,
-    next: 'check the log on the machine: journalctl -b -p err',
+    headline: `${node} was patched, but is not working as it did before`,
+    evidence,
+    advice: 'check the log on the machine: journalctl -b -p err',
   };
 }

@@ -99,16 +99,16 @@ export function createPreflightContext(cluster: ClusterState, config: Config, sc
 /** Builds the finding that a check reports when it cannot read information that it needs. */
 export function buildReadFailureFinding(
   subject: string,
-  what: string,
+  headline: string,
   why: string,
   severity: FindingSeverity = 'unknown',
 ): FindingWithoutCheckName {
   return {
     severity,
     subject,
-    what,
-    seen: why,
-    next: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then: proxroll check`,
+    headline,
+    evidence: why,
+    advice: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then: proxroll check`,
   };
 }
 

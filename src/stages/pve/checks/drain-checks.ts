@@ -31,7 +31,7 @@ export function runCheckForDrain(name: string, runCheck: PreflightCheck, context
   const findings = [runCheck(name === 'zfs' ? { ...context, willEvacuate: () => false } : context)].flat();
   return findings.map(({ leavesReboot, ...finding }) => {
     // An ordinary run can patch a standalone node without rebooting it, but a drain that leaves its guests running would achieve nothing.
-    if (leavesReboot === true) return { ...finding, severity: 'blocker', what: `${finding.subject} cannot be drained` };
+    if (leavesReboot === true) return { ...finding, severity: 'blocker', headline: `${finding.subject} cannot be drained` };
     return advisoryChecks.includes(name) && finding.severity !== 'info' ? { ...finding, severity: 'warning' } : finding;
   });
 }

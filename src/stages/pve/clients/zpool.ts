@@ -76,7 +76,7 @@ function parsePool(text: string): ZfsPoolFacts {
     condition: resilvers && /^(ONLINE|DEGRADED)$/.test(state) ? 'healing' : isIntact ? intactCondition : 'sick',
     status: field('status'),
     action: field('action'),
-    seen: resilvers ? field('scan') : [...descriptions, ...(/^No known/.test(field('errors')) ? [] : [field('errors')])].join(', '),
+    evidence: resilvers ? field('scan') : [...descriptions, ...(/^No known/.test(field('errors')) ? [] : [field('errors')])].join(', '),
   };
 }
 

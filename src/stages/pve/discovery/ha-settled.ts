@@ -10,11 +10,11 @@ export function listHaServices({ ha }: ClusterState): readonly HaServiceFacts[] 
 }
 
 export interface UnsettledHaState {
-  readonly seen: string;
-  /** The data that `seen` describes. A change means that the HA manager is making progress. */
+  readonly evidence: string;
+  /** The data that `evidence` describes. A change means that the HA manager is making progress. */
   readonly progress: readonly unknown[];
   /** What the administrator should do if waiting does not help. */
-  readonly next: string;
+  readonly advice: string;
   /** True if the HA manager has given up, so that waiting will not help. */
   readonly isPermanent: boolean;
   /** The number of services that have not settled. The HA manager is making progress as long as this number falls. */
@@ -59,9 +59,9 @@ export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | 
   const setStateCommand = `ha-manager set ${first.sid} --state`;
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
-    seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
+    evidence: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
     progress: services.map(({ sid }) => sid),
-    next: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
+    advice: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
   };
@@ -71,9 +71,9 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   const haNode = ha.nodes[node];
   if (haNode !== undefined && (haNode.state !== 'online' || haNode.maintenanceRequested || haNode.lrmMode === 'maintenance'))
     return {
-      seen: `the HA manager reports ${node} as ${haNode.state}, and its local resource manager is in ${haNode.lrmMode} mode`,
+      evidence: `the HA manager reports ${node} as ${haNode.state}, and its local resource manager is in ${haNode.lrmMode} mode`,
       progress: [haNode.state, haNode.lrmMode],
-      next: checkStatusAdvice,
+      advice: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
     };
@@ -85,9 +85,9 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   );
   if (services.length === 0) return undefined;
   return {
-    seen: `still moving: ${services.map(formatService).join(', ')}`,
+    evidence: `still moving: ${services.map(formatService).join(', ')}`,
     progress: services.map(({ sid, state, node: on }) => [sid, state, on]),
-    next: checkStatusAdvice,
+    advice: checkStatusAdvice,
     isPermanent: false,
     services: services.length,
   };
@@ -97,9 +97,9 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
 function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaState | undefined {
   if (!cluster.guests.known)
     return {
-      seen: `cannot tell which guests are running: ${cluster.guests.why}`,
+      evidence: `cannot tell which guests are running: ${cluster.guests.why}`,
       progress: [],
-      next: checkStatusAdvice,
+      advice: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
     };
@@ -111,9 +111,9 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
   if (stopped.length === 0) return undefined;
   const unlock = suggestUnlock(stopped);
   return {
-    seen: `HA guests not running yet: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
+    evidence: `HA guests not running yet: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
     progress: stopped.map((guest) => [guest.vmid, guest.node, guest.lock]),
-    next: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
+    advice: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
     isPermanent: false,
     services: stopped.length,
   };

@@ -30,10 +30,10 @@ export async function hasPmxcfsChanged(before: string | undefined, context: RunC
 /** Describes the last poll of all guests. Times are values of the monotonic `clock.elapsed()`. */
 export interface GuestPollState {
   /** A description of what the step was waiting for. */
-  readonly seen: string;
+  readonly evidence: string;
   /**
    * The comma-separated VMIDs of the guests that the step has been waiting for since `sinceMs`. A change in this list counts as progress.
-   * The description in `seen` is unsuitable for that, because it changes whenever an HA service changes state.
+   * The description in `evidence` is unsuitable for that, because it changes whenever an HA service changes state.
    */
   readonly waitingVmids: string;
   readonly sinceMs: number;
@@ -49,7 +49,7 @@ export interface GuestPollState {
 }
 
 export const initialGuestPollState: GuestPollState = {
-  seen: '',
+  evidence: '',
   waitingVmids: '',
   sinceMs: 0,
   operations: 0,
@@ -65,7 +65,7 @@ const shortIntervalMs = 2000;
 const idleIntervalMs = 30_000;
 
 interface PollResult {
-  readonly seen: string;
+  readonly evidence: string;
   readonly waiting: readonly { readonly vmid: number }[];
   readonly operations: number;
   /**
@@ -94,13 +94,13 @@ export function isGuestPollDue(now: number, operations: number, last: GuestPollS
 
 export function recordGuestPoll(
   now: number,
-  { seen, waiting, operations, waitsFor, files }: PollResult,
+  { evidence, waiting, operations, waitsFor, files }: PollResult,
   last: GuestPollState,
 ): GuestPollState {
   const waitingVmids = waiting.map(({ vmid }) => vmid).join(',');
   const sinceMs = waitingVmids === last.waitingVmids && last !== initialGuestPollState ? last.sinceMs : now;
   return {
-    seen,
+    evidence,
     waitingVmids,
     sinceMs,
     operations,

@@ -113,8 +113,8 @@ export function closeChange(
   return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }
 
-export function warn(subject: string, what: string, next: string): GuestAction {
-  return { kind: 'journal', event: { type: 'warned', subject, what, next } };
+export function warn(subject: string, headline: string, advice: string): GuestAction {
+  return { kind: 'journal', event: { type: 'warned', subject, headline, advice } };
 }
 
 /** Returns the fields that all kinds of guest changes have. */
@@ -150,12 +150,12 @@ export function reportLostGuest(situation: Situation, vmid: number, reason: Paus
 
 function mergePauses(first: PauseError, second: PauseError): PauseError {
   const joined = (...texts: readonly string[]): string => [...new Set(texts)].join('; ');
-  const getRemedy = ({ draft, reason }: PauseError): string => draft.remedy ?? reason.next;
+  const getRemedy = ({ draft, reason }: PauseError): string => draft.remedy ?? reason.advice;
   return new PauseError(first.code, {
     ...first.reason,
-    what: joined(first.reason.what, second.reason.what),
-    seen: joined(first.reason.seen, second.reason.seen),
-    next: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).next),
+    headline: joined(first.reason.headline, second.reason.headline),
+    evidence: joined(first.reason.evidence, second.reason.evidence),
+    advice: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).advice),
     remedy: joined(getRemedy(first), getRemedy(second)),
   });
 }

@@ -74,8 +74,8 @@ function decideAfterFailedStart(
       ? `, or move it back to ${home} yourself (proxroll never migrates a guest to an older release)`
       : '';
   const remedy = `start it manually on ${from}${alternative}${formatLogHint(situation, vmid)}`;
-  const what = `${title} was shut down for a move and now fails to start`;
-  return reportLostGuest(situation, vmid, { what, seen: `${from}: ${why}`, next: `${remedy}; then: proxroll resume`, remedy });
+  const headline = `${title} was shut down for a move and now fails to start`;
+  return reportLostGuest(situation, vmid, { headline, evidence: `${from}: ${why}`, advice: `${remedy}; then: proxroll resume`, remedy });
 }
 
 /** Makes the journal say what is left to undo for a guest that is still on its node. */
@@ -135,9 +135,9 @@ function findFailedStartOnTarget(guest: GuestFacts, situation: Situation): Pause
     .failures.filter(({ to }) => to === target)
     .at(-1);
   return new PauseError('drain.refused', {
-    what: `${formatGuestTitle(guest)} failed to start on ${target}, so it was moved back to ${guest.node} and is running there again`,
-    seen: `${target}: ${failure?.why ?? 'see the task log on that node'}`,
-    next: (retry) => `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: ${retry}`,
+    headline: `${formatGuestTitle(guest)} failed to start on ${target}, so it was moved back to ${guest.node} and is running there again`,
+    evidence: `${target}: ${failure?.why ?? 'see the task log on that node'}`,
+    advice: (retry) => `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 
@@ -165,12 +165,12 @@ function createRefusal(move: GuestMove, failures: readonly FailedAttempt[], situ
   const listTargets = (reason: string): string =>
     [...new Set(failures.flatMap(({ to, why }) => (why === reason ? [to] : [])))].join(' and ');
   return new PauseError('drain.refused', {
-    what: `${title} is still on ${from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
-    seen: [
+    headline: `${title} is still on ${from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
+    evidence: [
       ...reasons.map((reason) => (isShutdown ? reason : `to ${listTargets(reason)}: ${reason}`)),
       ...(move.mayStop === true ? ['it may still shut down'] : []),
     ].join('; '),
-    next: (retry) => `${advice}; then: ${retry}`,
+    advice: (retry) => `${advice}; then: ${retry}`,
     remedy: advice,
   });
 }

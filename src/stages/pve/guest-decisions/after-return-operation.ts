@@ -48,10 +48,10 @@ function decideAfterFailure(
       if (findOnlineFallbackNode(vmid, from, cachedCluster, situation) !== undefined)
         return [count, rememberGuest(vmid, { fallbackReason: `${from}: the guest failed to start on its original node: ${why}` })];
       const remedy = `start it manually on ${from}`;
-      const what = `${title} was stopped while moving back to its original node and now fails to start`;
+      const headline = `${title} was stopped while moving back to its original node and now fails to start`;
       return [
         count,
-        ...reportLostGuest(situation, vmid, { what, seen: `${from}: ${why}`, next: `${remedy}, then: proxroll resume`, remedy }),
+        ...reportLostGuest(situation, vmid, { headline, evidence: `${from}: ${why}`, advice: `${remedy}, then: proxroll resume`, remedy }),
       ];
     }
   }

@@ -65,9 +65,9 @@ function getDepartureKey({ vmid }: GuestFacts): string {
 function createBlockedPause(guest: GuestFacts): PauseError {
   const title = formatGuestTitle(guest);
   return new PauseError('drain.refused', {
-    what: `${title} prevents ${guest.node} from being drained`,
-    seen: 'the policy for this guest is set to "block"',
-    next: (retry) => `migrate ${title} manually or change its policy, then: ${retry}`,
+    headline: `${title} prevents ${guest.node} from being drained`,
+    evidence: 'the policy for this guest is set to "block"',
+    advice: (retry) => `migrate ${title} manually or change its policy, then: ${retry}`,
   });
 }
 
@@ -114,9 +114,9 @@ function migrate(
 
 function createNoTargetPause(guest: GuestFacts, refusals: readonly string[]): PauseError {
   return new PauseError('drain.no-target', {
-    what: `cannot move ${formatGuestTitle(guest)} off ${guest.node}: no other node can take it`,
-    seen: refusals.join('; '),
-    next: (retry) =>
+    headline: `cannot move ${formatGuestTitle(guest)} off ${guest.node}: no other node can take it`,
+    evidence: refusals.join('; '),
+    advice: (retry) =>
       `free up capacity on another node, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }

@@ -17,7 +17,7 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   const { pause } = situation.memory;
   const request = situation.observed.request();
   if (pause === undefined && request !== 'stop' && request !== 'pause') return undefined;
-  const why = pause?.reason.what ?? `asked to ${request}`;
+  const why = pause?.reason.headline ?? `asked to ${request}`;
   // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
   const down = request === 'stop' ? [] : listGuestsToRestart(situation);
   const unfinished =
@@ -39,7 +39,7 @@ function waitForOperations({ node }: DrainStep, why: string, situation: Situatio
   const waiting = { kind: 'waiting', waitingFor: `${why}; waiting for ${titles}`, progress: ['moves'] } as const;
   if (pause === undefined || hasWarnedOfPause === true) return end(waiting);
   // The user is told now, because a large guest can take an hour to move.
-  const warning = warn(node, `${why}; the run will pause once it has finished handling ${titles}`, pause.reason.next);
+  const warning = warn(node, `${why}; the run will pause once it has finished handling ${titles}`, pause.reason.advice);
   return end(waiting, { kind: 'remember', update: { hasWarnedOfPause: true } }, warning);
 }
 

@@ -70,15 +70,15 @@ export function assessEvacuation(step: DrainStep, situation: Situation): StepPro
   const hasStoppedGuest = listGuestsDownMidMove(situation).length > 0;
   const hasOperation = listActiveGuestMoves(situation.run).length > 0;
   const hasUnrecordedGuest = recordGuestsLeftOnNode(node, observed, situation).length > 0;
-  const seen =
+  const evidence =
     pendingMaintenance ??
     (hasUnrecordedGuest ? 'a guest with the policy "leave" stays on the node and will be stopped by the reboot' : undefined) ??
     (hasStoppedGuest ? 'a guest is waiting to be started on another node' : undefined) ??
     (remaining.length > 0 || hasOperation ? formatRemainingGuests(node, remaining) : undefined) ??
     describeActiveHaMoves(node, observed) ??
     describeStartingGuests(node, situation);
-  if (seen === undefined) return buildStepResult(node, situation);
-  return { yes: false, seen, again: true, underWay: hasOperation || hasStoppedGuest };
+  if (evidence === undefined) return buildStepResult(node, situation);
+  return { yes: false, evidence, again: true, underWay: hasOperation || hasStoppedGuest };
 }
 
 export function formatRemainingGuests(node: string, remaining: readonly GuestFacts[]): string {

@@ -48,8 +48,8 @@ export function describePendingHaMaintenance(node: string, { run, observed }: Si
 /** Repeats a request for maintenance that someone has withdrawn, and pauses the run after `deadlines.maintenance`. */
 export function watchHaMaintenance({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
   const { config, memory, nowMs } = situation;
-  const seen = describePendingHaMaintenance(node, situation);
-  if (seen === undefined) return undefined;
+  const evidence = describePendingHaMaintenance(node, situation);
+  if (evidence === undefined) return undefined;
   const { cluster } = situation.observed.cluster();
   if (nowMs - memory.beganAtMs < minutesToMs(config.deadlines.maintenance))
     return hasHaMaintenanceEnded(node, cluster.ha)
@@ -59,14 +59,14 @@ export function watchHaMaintenance({ node }: DrainStep, situation: Situation): G
   const reason =
     state === 'unknown' || state === 'fence'
       ? {
-          what: `${node} went offline while its guests were being moved`,
-          next: 'find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume',
+          headline: `${node} went offline while its guests were being moved`,
+          advice: 'find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume',
         }
       : {
-          what: `the HA manager has not put ${node} into maintenance`,
-          next: 'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
+          headline: `the HA manager has not put ${node} into maintenance`,
+          advice: 'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
         };
-  return { actions: [requestPause(situation, new PauseError('maintenance.deadline', { ...reason, seen }))] };
+  return { actions: [requestPause(situation, new PauseError('maintenance.deadline', { ...reason, evidence }))] };
 }
 
 /**

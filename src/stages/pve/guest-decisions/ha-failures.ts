@@ -23,9 +23,9 @@ export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: st
   if (stuck.length === 0) return undefined;
   const hints = stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest)));
   return new PauseError('drain.refused', {
-    what: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
-    seen: stuck.map((guest) => `${formatGuestTitle(guest)} is in state error`).join('; '),
-    next: (retry) => `check ha-manager status, fix the cause and clear the error: ${hints.join('; ')}; then: ${retry}`,
+    headline: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
+    evidence: stuck.map((guest) => `${formatGuestTitle(guest)} is in state error`).join('; '),
+    advice: (retry) => `check ha-manager status, fix the cause and clear the error: ${hints.join('; ')}; then: ${retry}`,
   });
 }
 
@@ -35,8 +35,8 @@ export function findGuestAbandonedByHa({ guests, cluster }: ClusterWithGuests): 
   const lost = guests.find((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
   const failure = findFailedHaServices(cluster);
   if (lost === undefined || failure === undefined) return undefined;
-  const what = `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`;
-  return new PauseError('guest.lost', { what, seen: failure.seen, next: failure.next });
+  const headline = `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`;
+  return new PauseError('guest.lost', { headline, evidence: failure.evidence, advice: failure.advice });
 }
 
 /** Lists the node's HA guests that are stopped although their requested state is `started`. */
@@ -53,9 +53,9 @@ export function findHaGuestStuckOnLock(node: string, situation: Situation): Paus
   );
   if (lost === undefined) return undefined;
   return new PauseError('guest.lost', {
-    what: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
-    seen: `it is locked (${lost.lock}) on ${node}, but no task is using it`,
-    next: (retry) => `on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
+    headline: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
+    evidence: `it is locked (${lost.lock}) on ${node}, but no task is using it`,
+    advice: (retry) => `on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
   });
 }
 
@@ -140,8 +140,8 @@ function formatFailures(tasks: readonly ClusterTask[], { observed }: Situation):
   return `its migration has failed ${tasks.length === 1 ? 'once' : `${tasks.length} times`}: ${causes.join('')}`;
 }
 
-function createHaMovePause(what: string, { vmid }: GuestFacts, tasks: readonly ClusterTask[], situation: Situation): PauseError {
-  const seen = formatFailures(tasks, situation);
+function createHaMovePause(headline: string, { vmid }: GuestFacts, tasks: readonly ClusterTask[], situation: Situation): PauseError {
+  const evidence = formatFailures(tasks, situation);
   const advice = `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${vmid}: shutdown)${formatLogHint(situation, vmid, 'ha')}`;
-  return new PauseError('drain.refused', { what, seen, next: (retry) => `${advice}; then: ${retry}` });
+  return new PauseError('drain.refused', { headline, evidence, advice: (retry) => `${advice}; then: ${retry}` });
 }

@@ -122,7 +122,7 @@ function removeStaleLock({ vmid, title, startedAtMs }: GuestMove, guest: GuestRe
   const text = `removing the stale "migrate" lock that an interrupted migration left on ${guest.node}; no task is using the guest`;
   // A node that has just booted rejects the unlock until it has quorum, so this may take several rounds.
   const hasWarned = situation.run.warnings.some(
-    ({ atMs, subject, what }) => isAtOrAfter(situation.timeline, atMs, startedAtMs) && subject === title && what === text,
+    ({ atMs, subject, headline }) => isAtOrAfter(situation.timeline, atMs, startedAtMs) && subject === title && headline === text,
   );
   return once(situation, `unlock:${vmid}`, () => [...(hasWarned ? [] : [warn(title, text, '')]), { kind: 'unlock', guest }]);
 }
@@ -185,9 +185,9 @@ function handleGuestDown(
   return once(situation, getOperationKey(vmid), () => [
     ...saveLog(move, log),
     ...reportLostGuest(situation, vmid, {
-      what: `${title} is no longer running after the attempt to evacuate it from ${from}`,
-      seen: `${node}: ${state}; ${why ?? 'the command reported success'}`,
-      next: `${remedy}; then: proxroll resume`,
+      headline: `${title} is no longer running after the attempt to evacuate it from ${from}`,
+      evidence: `${node}: ${state}; ${why ?? 'the command reported success'}`,
+      advice: `${remedy}; then: proxroll resume`,
       remedy,
     }),
   ]);

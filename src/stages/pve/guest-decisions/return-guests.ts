@@ -85,9 +85,11 @@ function watchHaSettling({ step, unsettled }: ReturnProgress, situation: Situati
   const haProgress = updateHaSettleProgress(unsettled, last, nowMs);
   if (haProgress !== last) return { actions: [{ kind: 'remember', update: { haProgress } }] };
   if (!unsettled.isPermanent && nowMs - last.sinceMs < minutesToMs(config.deadlines.maintenance + config.deadlines.guest)) return undefined;
-  const what = `HA services have not reached a stable state since ${step.node} left maintenance`;
+  const headline = `HA services have not reached a stable state since ${step.node} left maintenance`;
   return {
-    actions: [requestPause(situation, new PauseError('maintenance.deadline', { what, seen: unsettled.seen, next: unsettled.next }))],
+    actions: [
+      requestPause(situation, new PauseError('maintenance.deadline', { headline, evidence: unsettled.evidence, advice: unsettled.advice })),
+    ],
   };
 }
 
@@ -215,7 +217,7 @@ function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFr
       kind: 'waiting',
       waitingFor: [
         ...(titles.length === 0 ? [] : [`not back yet: ${titles.join(', ')}`]),
-        ...(unsettled === undefined ? [] : [unsettled.seen]),
+        ...(unsettled === undefined ? [] : [unsettled.evidence]),
       ].join('; '),
       progress: [titles, unsettled?.progress],
       queue: { guests, hasIdleGuests: guests.some((guest) => !operations.some(({ vmid }) => vmid === guest.vmid)), hasFreeSlot },

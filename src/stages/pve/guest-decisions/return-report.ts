@@ -25,10 +25,13 @@ export function reportStrandedGuests(
     const why = outcome?.kind === 'skipped' ? outcome.why : (unfinished?.waitingFor ?? 'the guest was not moved back to its original node');
     const lock = unfinished?.queue?.guests.find(({ vmid }) => vmid === change.vmid)?.lock;
     const stays = lock === undefined ? why : `it is locked (${lock}), and the lock was not released in time`;
-    const next = (outcome?.kind === 'skipped' ? outcome.advice : undefined) ?? formatAdvice(change, lock, situation);
-    const what = `${describePlace(change)}: ${stays}`;
+    const advice = (outcome?.kind === 'skipped' ? outcome.advice : undefined) ?? formatAdvice(change, lock, situation);
+    const headline = `${describePlace(change)}: ${stays}`;
     const precondition = outcome?.kind === 'skipped' ? outcome.precondition : undefined;
-    return { kind: 'journal', event: { type: 'warned', subject: change.title, what, stays, next, ...omitUndefined({ precondition }) } };
+    return {
+      kind: 'journal',
+      event: { type: 'warned', subject: change.title, headline, stays, advice, ...omitUndefined({ precondition }) },
+    };
   });
 }
 
@@ -83,9 +86,9 @@ export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situatio
   if (nextNode === undefined || id !== buildNodeStepId(node, 'return') || first === undefined) return undefined;
   const [does, they] = failed.length === 1 ? ['does', 'it is'] : ['do', 'they are'];
   return new PauseError('guest.lost', {
-    what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
-    seen: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
-    next: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
+    headline: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
+    evidence: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
+    advice: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
   });
 }
 
@@ -105,8 +108,8 @@ export function assessReturn(step: MoveGuestsBackStep, settled: StepProbeResult 
   const titles = [...listActiveGuestMoves(run), ...listChangesToRevert(step, situation).filter((change) => !isReported(change))].map(
     ({ title }) => title,
   );
-  if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
+  if (titles.length > 0) return { yes: false, evidence: `not back yet: ${titles.join(', ')}`, again: true };
   if (settled !== undefined) return settled;
   const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().cluster);
-  return unsettled === undefined ? buildStepResult(step.node, situation) : { yes: false, seen: unsettled.seen, again: true };
+  return unsettled === undefined ? buildStepResult(step.node, situation) : { yes: false, evidence: unsettled.evidence, again: true };
 }

@@ -40,8 +40,8 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
   await context.record({
     type: 'warned',
     subject: formatGuestTitle(move.guest),
-    what: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
-    next: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
+    headline: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
+    advice: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
   });
 }
 

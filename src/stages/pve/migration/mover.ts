@@ -150,7 +150,7 @@ function scheduleNextListing(outcome: WaitingOutcome, round: Round): void {
   const waitsFor = getGuestPollWaitReason(operations, queue.hasIdleGuests, queue.hasFreeSlot);
   session.lastPoll = recordGuestPoll(
     situation.nowMs,
-    { seen: outcome.waitingFor, waiting: queue.guests, operations, waitsFor, files },
+    { evidence: outcome.waitingFor, waiting: queue.guests, operations, waitsFor, files },
     session.lastPoll,
   );
   session.lastListing = outcome;

@@ -140,8 +140,8 @@ async function queryPreconditions(guest: GuestFacts, context: RunContext): Promi
     await context.record({
       type: 'warned',
       subject: formatGuestTitle(guest),
-      what: `could not ask Proxmox VE whether this guest can be migrated: ${error.message}`,
-      next: "no action needed; proxroll checks the guest's configuration instead",
+      headline: `could not ask Proxmox VE whether this guest can be migrated: ${error.message}`,
+      advice: "no action needed; proxroll checks the guest's configuration instead",
     });
     return 'unavailable';
   }

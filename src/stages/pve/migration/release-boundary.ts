@@ -27,7 +27,11 @@ export function assertHaTargetsOnSuitableRelease(node: string, context: RunConte
   const cluster = context.getClusterState();
   const risk = describeHaReleaseRisk(node, listActiveGuests(cluster, node), cluster, context.runtime.config);
   if (risk !== undefined)
-    throw new PauseError('drain.refused', { what: risk.what, seen: risk.seen, next: (retry) => `${risk.next}; then: ${retry}` });
+    throw new PauseError('drain.refused', {
+      headline: risk.headline,
+      evidence: risk.evidence,
+      advice: (retry) => `${risk.advice}; then: ${retry}`,
+    });
 }
 
 /**
@@ -44,9 +48,9 @@ export async function assertHaFailbackAllowed(node: string, context: RunContext,
   const unknown = [cluster.ha, cluster.guests].find(({ known }) => !known);
   if (unknown?.known === false)
     throw new PauseError('undrain.not-ready', {
-      what: `${node} must stay in HA maintenance, because it is unknown which guests the HA manager would move there from a newer release`,
-      seen: unknown.why,
-      next: (retry) => `check the output of ha-manager status, then: ${retry}`,
+      headline: `${node} must stay in HA maintenance, because it is unknown which guests the HA manager would move there from a newer release`,
+      evidence: unknown.why,
+      advice: (retry) => `check the output of ha-manager status, then: ${retry}`,
     });
   const failbacks = listForbiddenHaFailbacks(maintenance, cluster);
   if (failbacks.length === 0) return;
@@ -90,9 +94,9 @@ function createFailbackPause(node: string, failbacks: readonly HaFailback[], rem
   const reasons = new Set(failbacks.flatMap(({ from }) => findReleaseObstacles(getNodeOrThrow(cluster, from), target)));
   const titles = failbacks.map(({ guest, from }) => `${formatGuestTitle(guest)} from ${from}`);
   return new PauseError('undrain.not-ready', {
-    what: `${node} must stay in HA maintenance, because the HA manager would move back ${formatTruncatedList(titles)}`,
-    seen: `${node}: ${[...reasons].join('; ')}`,
-    next: (retry) =>
+    headline: `${node} must stay in HA maintenance, because the HA manager would move back ${formatTruncatedList(titles)}`,
+    evidence: `${node}: ${[...reasons].join('; ')}`,
+    advice: (retry) =>
       `${remedy}; then: ${retry}; a guest keeps running while HA is suspended, and you can set it back to --state started afterwards unless its HA group prefers ${node}`,
   });
 }

@@ -52,9 +52,9 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
   );
   if (unfinished.length === 0) return;
   throw new PauseError('check.blocked', {
-    what: `replication from ${node} has not finished after ${formatDuration(timeoutMs)}`,
-    seen: `still waiting for ${describeSyncs(unfinished)}`,
-    next: `on ${node}, check pvesr status and systemctl status pvescheduler, then: proxroll resume`,
+    headline: `replication from ${node} has not finished after ${formatDuration(timeoutMs)}`,
+    evidence: `still waiting for ${describeSyncs(unfinished)}`,
+    advice: `on ${node}, check pvesr status and systemctl status pvescheduler, then: proxroll resume`,
   });
 }
 
@@ -152,16 +152,16 @@ async function requestSync(sync: ReplicaSync, state: ReplicationState, context: 
   await context.record({
     type: 'warned',
     subject: source,
-    what: `${description} is ${age} old; syncing it before the migration`,
-    next: '',
+    headline: `${description} is ${age} old; syncing it before the migration`,
+    advice: '',
   });
   try {
     // pvesr would block on the lock that a running sync holds.
     if (!state.isSyncing) await scheduleReplicationNow(getHostShell(context, source), job);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    const what = `cannot start replication job ${job}: ${error.message}`;
-    await context.record({ type: 'warned', subject: source, what, next: `on ${source}: pvesr status` });
+    const headline = `cannot start replication job ${job}: ${error.message}`;
+    await context.record({ type: 'warned', subject: source, headline, advice: `on ${source}: pvesr status` });
     return false;
   }
   sync.stateAtRequest = state;

@@ -63,7 +63,7 @@ export async function verifyPowerGoal(
   // This code never triggers a rollback.
   const status = {
     yes: false,
-    seen: outcome.waitingFor,
+    evidence: outcome.waitingFor,
     ...(outcome.isUndisturbed ? ({ timeoutCode: 'reboot.refused' } as const) : {}),
   } as const;
   return outcome.kind === 'waiting' ? status : { ...status, again: true, ...omitUndefined({ afterMs: outcome.afterMs }) };

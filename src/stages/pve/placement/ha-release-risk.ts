@@ -29,9 +29,9 @@ export function describeHaReleaseRisk(
   const them = titles.length === 1 ? 'it' : 'them';
   return {
     subject: node,
-    what: `the HA manager could move ${formatTruncatedList(titles)} from ${node} to a node whose release is unsuitable`,
-    seen: `${formatTruncatedList(reasons)}; the HA manager does not check releases when it picks a node`,
-    next:
+    headline: `the HA manager could move ${formatTruncatedList(titles)} from ${node} to a node whose release is unsuitable`,
+    evidence: `${formatTruncatedList(reasons)}; the HA manager does not check releases when it picks a node`,
+    advice:
       `suspend HA for ${them} until ${node} is back, so that proxroll picks the target (${formatHaIgnoreCommands(atRisk.map(({ guest }) => guest))}), ` +
       `or restrict ${them} to the upgraded nodes with an HA group, or give ${them} the shutdown policy`,
     ...(titles.length === 1 ? {} : { guests: titles }),

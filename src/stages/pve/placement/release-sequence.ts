@@ -87,9 +87,9 @@ function describeUnknowns({ nodes, guests, ha }: ClusterState): readonly Finding
     check: 'guest-moves',
     severity: 'unknown',
     subject,
-    what: `cannot tell whether every node can be drained, because ${fact} is unknown`,
-    seen: why,
-    next: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then run this check again`,
+    headline: `cannot tell whether every node can be drained, because ${fact} is unknown`,
+    evidence: why,
+    advice: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then run this check again`,
   });
   return [
     ...nodes.flatMap((node) => {
@@ -167,9 +167,9 @@ function describeStuckGuests(
       check,
       severity: 'blocker',
       subject: node,
-      what: `${node} cannot be drained for its upgrade, because ${formatTruncatedList(titles)} cannot be migrated`,
-      seen: formatTruncatedList(reasons),
-      next: `fix the cause, or ${formatShutdownAdvice(first.guest, titles.length, node)}`,
+      headline: `${node} cannot be drained for its upgrade, because ${formatTruncatedList(titles)} cannot be migrated`,
+      evidence: formatTruncatedList(reasons),
+      advice: `fix the cause, or ${formatShutdownAdvice(first.guest, titles.length, node)}`,
       guests: titles,
     },
   ];
@@ -189,9 +189,9 @@ function describeFailedSearch(node: string, { problem, guests, solution }: Guest
       check: 'memory',
       severity: 'blocker',
       subject: node,
-      what: `${node} cannot be drained for its upgrade, because the other nodes have no room for ${formatTruncatedList(titles)}`,
-      seen: shortage === undefined ? haChoice : sentTo === undefined ? shortage : `${haChoice}; ${shortage}`,
-      next: [
+      headline: `${node} cannot be drained for its upgrade, because the other nodes have no room for ${formatTruncatedList(titles)}`,
+      evidence: shortage === undefined ? haChoice : sentTo === undefined ? shortage : `${haChoice}; ${shortage}`,
+      advice: [
         'stop or shrink guests on the other nodes',
         ...(sentTo === undefined && shortage !== undefined ? [] : ['prefer a suitable node with an HA group']),
         ...(first === undefined ? [] : [formatShutdownAdvice(first, titles.length, node)]),

@@ -26,11 +26,11 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
   );
   const hasProxlb = changes.some((change) => change.kind === 'proxlb' && change.node === node);
   return {
-    what:
+    headline:
       running.length === 0
         ? `${node} is drained, and it is safe to work on it or power it off`
         : `${node} is drained, but guests are still running on it, so shut it down cleanly before you cut its power`,
-    seen: [
+    evidence: [
       running.length === 0 ? `no guest runs on ${node}` : `still running, as the policy "leave" allows: ${formatTitles(running)}`,
       ...(has('ha-maintenance') ? ['it is in HA maintenance'] : []),
       ...(has('lrm-blocked') ? ['its HA service (pve-ha-lrm) will not start until undrain, so that HA moves no guest there'] : []),
@@ -43,7 +43,7 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
         : []),
       ...(has('silence') ? ['its Alertmanager silences end now, so create your own if you need them'] : []),
     ].join('; '),
-    next: `when your work is done: proxroll undrain ${node}`,
+    advice: `when your work is done: proxroll undrain ${node}`,
   };
 }
 

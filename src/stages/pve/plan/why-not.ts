@@ -120,8 +120,12 @@ function suggestMigrationPolicy(guest: GuestFacts, cluster: ClusterState, config
 
 function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, config: Config): SkippedNodeOrGuestExplanation {
   const fixes = finding.check === 'memory' ? suggestMemoryFixes(plan, cluster, config) : [];
-  const seen = finding.seen === '' ? '' : ` (${finding.seen})`;
-  return { subject: finding.subject, why: `${finding.what}${seen}`, lift: fixes.length === 0 ? finding.next : fixes.join(', or ') };
+  const evidence = finding.evidence === '' ? '' : ` (${finding.evidence})`;
+  return {
+    subject: finding.subject,
+    why: `${finding.headline}${evidence}`,
+    lift: fixes.length === 0 ? finding.advice : fixes.join(', or '),
+  };
 }
 
 function explainSkippedNodes({ left }: Plan): readonly SkippedNodeOrGuestExplanation[] {

@@ -97,9 +97,15 @@ function listProblems(
   if (!facts.known) return [buildUnknownProblem('release-version', 'the state of the upgrade is unknown', facts.why)];
   const problems = listReleaseProblems(facts.value, findPresentCeph(cluster));
   if (facts.value.isDrained || !config.excluded_nodes.includes(node)) return problems;
-  const what = 'an excluded node must be upgraded too';
+  const headline = 'an excluded node must be upgraded too';
   return [
-    { check: 'release-version', severity: 'blocker', what, seen: 'it is listed in excluded_nodes', next: 'remove it from that list' },
+    {
+      check: 'release-version',
+      severity: 'blocker',
+      headline,
+      evidence: 'it is listed in excluded_nodes',
+      advice: 'remove it from that list',
+    },
     ...problems,
   ];
 }
@@ -108,6 +114,6 @@ function listProblems(
 function applyAcceptance(finding: Finding, acceptedIds: readonly string[]): Finding {
   const id = getAcceptanceId(finding);
   if (id === undefined) return finding;
-  if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', next: `accepted; otherwise: ${finding.next}` };
-  return { ...finding, id, next: `${finding.next}; or accept this finding: add --accept ${id} to ${releaseCheckCommand}` };
+  if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: `accepted; otherwise: ${finding.advice}` };
+  return { ...finding, id, advice: `${finding.advice}; or accept this finding: add --accept ${id} to ${releaseCheckCommand}` };
 }

@@ -34,9 +34,9 @@ function checkNextKernel({ kernel, installed }: UpgradedNode): readonly ReleaseP
     {
       check: 'release-boot',
       severity: 'blocker',
-      what: `kernel ${newest} cannot boot`,
-      seen: `/boot/vmlinuz-${newest} or /boot/initrd.img-${newest} is missing`,
-      next: `check the free space in /boot, then: update-initramfs -c -k ${newest} && update-grub`,
+      headline: `kernel ${newest} cannot boot`,
+      evidence: `/boot/vmlinuz-${newest} or /boot/initrd.img-${newest} is missing`,
+      advice: `check the free space in /boot, then: update-initramfs -c -k ${newest} && update-grub`,
     },
   ];
 }
@@ -45,9 +45,11 @@ function describeOldKernel({ expected, pinned }: KernelFacts): ReleaseProblem {
   return {
     check: 'release-boot',
     severity: 'blocker',
-    what: 'the next boot would use a kernel of Proxmox VE 8',
-    seen: `${expected} is ${pinned ? 'pinned' : 'the newest kernel in /boot'}`,
-    next: pinned ? 'proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub' : 'apt-get install proxmox-default-kernel',
+    headline: 'the next boot would use a kernel of Proxmox VE 8',
+    evidence: `${expected} is ${pinned ? 'pinned' : 'the newest kernel in /boot'}`,
+    advice: pinned
+      ? 'proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub'
+      : 'apt-get install proxmox-default-kernel',
     key: { kind: 'old-kernel', names: [expected] },
   };
 }
@@ -62,9 +64,9 @@ function checkInterfaceKeepsName({ name, isPinned, nextName = name, candidateNam
     {
       check: 'release-interfaces',
       severity: 'blocker',
-      what: `${name} will get another name at the next boot, which may take the node offline`,
-      seen: `/etc/network/interfaces names ${name}, but udev now chooses ${newName}`,
-      next: `pin the name ${name} with a .link file in /etc/systemd/network and run update-initramfs -u -k all, or change the name in /etc/network/interfaces`,
+      headline: `${name} will get another name at the next boot, which may take the node offline`,
+      evidence: `/etc/network/interfaces names ${name}, but udev now chooses ${newName}`,
+      advice: `pin the name ${name} with a .link file in /etc/systemd/network and run update-initramfs -u -k all, or change the name in /etc/network/interfaces`,
       key: { kind: 'renamed-interface', names: [name] },
     },
   ];
@@ -77,9 +79,9 @@ function checkRenamedSysctlConf({ renamedSysctlKeys: keys }: FactsBeforeReboot):
     {
       check: 'release-sysctl',
       severity: 'blocker',
-      what: 'kernel settings would be lost at the next boot',
-      seen: `the upgrade renamed /etc/sysctl.conf to /etc/sysctl.conf.dpkg-bak, which sets ${formatShortList(keys.value)}`,
-      next: 'cat /etc/sysctl.conf.dpkg-bak >>/etc/sysctl.d/99-local.conf && rm /etc/sysctl.conf.dpkg-bak',
+      headline: 'kernel settings would be lost at the next boot',
+      evidence: `the upgrade renamed /etc/sysctl.conf to /etc/sysctl.conf.dpkg-bak, which sets ${formatShortList(keys.value)}`,
+      advice: 'cat /etc/sysctl.conf.dpkg-bak >>/etc/sysctl.d/99-local.conf && rm /etc/sysctl.conf.dpkg-bak',
     },
   ];
 }
@@ -88,14 +90,14 @@ function checkUnmergedConffiles({ unmergedConffiles: files }: FactsBeforeReboot)
   const warning = {
     check: 'release-boot',
     severity: 'warning',
-    next: 'compare each with the file beside it, and merge what you need',
+    advice: 'compare each with the file beside it, and merge what you need',
   } as const;
-  if (!files.known) return [{ ...warning, what: 'cannot list the .dpkg-dist and .ucf-dist files in /etc', seen: files.why }];
+  if (!files.known) return [{ ...warning, headline: 'cannot list the .dpkg-dist and .ucf-dist files in /etc', evidence: files.why }];
   // Each entry ends with the time of the file's last change.
   const allPaths = files.value.map((entry) => toSingleLine(entry.slice(0, entry.lastIndexOf(' ')), 200));
   // The printed commands disable this source on purpose, and merging the packaged version would enable it.
   const paths = allPaths.filter((path) => path !== `${enterpriseSourcesPath}.dpkg-dist`);
   if (paths.length === 0) return [];
-  const what = `the upgrade kept your version of ${pluralize(paths.length, 'configuration file')}`;
-  return [{ ...warning, what, seen: `the new versions are in ${formatList(paths)}` }];
+  const headline = `the upgrade kept your version of ${pluralize(paths.length, 'configuration file')}`;
+  return [{ ...warning, headline, evidence: `the new versions are in ${formatList(paths)}` }];
 }

@@ -9,9 +9,9 @@ import { releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts
 
 type Verdict =
   | { readonly kind: 'expected' }
-  | { readonly kind: 'block' | 'warn'; readonly next: string }
+  | { readonly kind: 'block' | 'warn'; readonly advice: string }
   /** The finding blocks until the administrator accepts it. `name` is the last part of its id. */
-  | { readonly kind: 'ask'; readonly name: string; readonly next: string };
+  | { readonly kind: 'ask'; readonly name: string; readonly advice: string };
 
 interface ChecklistRule {
   readonly level: 'WARN' | 'FAIL';
@@ -31,8 +31,8 @@ export function usesManagedSystemdBoot({ loader }: Pick<KernelFacts, 'loader'>):
   return loader?.kind === 'managed' && loader.grub !== true;
 }
 
-const block = (next: string) => (): Verdict => ({ kind: 'block', next });
-const ask = (name: string, next: string) => (): Verdict => ({ kind: 'ask', name, next });
+const block = (advice: string) => (): Verdict => ({ kind: 'block', advice });
+const ask = (name: string, advice: string) => (): Verdict => ({ kind: 'ask', name, advice });
 const expectedIn =
   (...phases: readonly ReleasePhase[]) =>
   ({ phase }: ChecklistNode): Verdict | undefined =>
@@ -61,7 +61,7 @@ const rules: readonly ChecklistRule[] = [
     level: 'WARN',
     pattern: /^Less than 5 GB free/,
     duplicateOf: 'release-space',
-    judge: ({ phase }) => (isBeforeUpgrade(phase) ? { kind: 'block', next: 'free up space on the root file system' } : undefined),
+    judge: ({ phase }) => (isBeforeUpgrade(phase) ? { kind: 'block', advice: 'free up space on the root file system' } : undefined),
   },
   {
     level: 'WARN',
@@ -101,7 +101,7 @@ const rules: readonly ChecklistRule[] = [
     pattern: /^systemd-boot meta-package installed/,
     judge: ({ kernel }) => ({
       kind: 'block',
-      next: usesManagedSystemdBoot(kernel)
+      advice: usesManagedSystemdBoot(kernel)
         ? replaceSystemdBootCommand
         : 'unless you set up systemd-boot yourself: apt-get remove systemd-boot; otherwise follow the page that pve8to9 names',
     }),
@@ -115,7 +115,8 @@ const rules: readonly ChecklistRule[] = [
     level: 'FAIL',
     pattern: /^Found mixed old and new package repository suites.* suite trixie /,
     // A drained node has mixed suites if only some of the printed commands have been run.
-    judge: ({ phase }) => (phase === 'drained' ? { kind: 'warn', next: 'switch the remaining files with the commands below' } : undefined),
+    judge: ({ phase }) =>
+      phase === 'drained' ? { kind: 'warn', advice: 'switch the remaining files with the commands below' } : undefined,
   },
   // On Proxmox VE 9, pve8to9 adds this failure to its warning about a missing microcode package, although the package is optional.
   { level: 'FAIL', pattern: /^unable to determine installed (intel|amd64)-microcode version/, judge: alwaysExpected },
@@ -131,8 +132,8 @@ export function judgeChecklist(node: ChecklistNode, reported: readonly ReleasePr
   const { checklist } = node;
   if (checklist === undefined) return [];
   if (!checklist.known) {
-    const next = `run pve8to9 --full there to find the cause; the command is part of pve-manager 8.4.2 and newer`;
-    return [{ ...buildUnknownProblem('pve8to9', 'pve8to9 gave no complete report', checklist.why), next }];
+    const advice = `run pve8to9 --full there to find the cause; the command is part of pve-manager 8.4.2 and newer`;
+    return [{ ...buildUnknownProblem('pve8to9', 'pve8to9 gave no complete report', checklist.why), advice }];
   }
   return checklist.value.flatMap((message): readonly ReleaseProblem[] => {
     const rule = rules.find(({ level, pattern }) => level === message.level && pattern.test(message.text));
@@ -144,14 +145,14 @@ export function judgeChecklist(node: ChecklistNode, reported: readonly ReleasePr
 const headlines = { NOTICE: 'pve8to9 has a notice', WARN: 'pve8to9 has a warning', FAIL: 'pve8to9 reports a failure' } as const;
 
 function describeMessage({ level, text }: Pve8to9Message, ruling: Verdict | undefined): readonly ReleaseProblem[] {
-  const problem = { check: 'pve8to9', what: headlines[level], seen: text } as const;
-  if (level === 'NOTICE') return [{ ...problem, severity: 'info', next: '' }];
+  const problem = { check: 'pve8to9', headline: headlines[level], evidence: text } as const;
+  if (level === 'NOTICE') return [{ ...problem, severity: 'info', advice: '' }];
   const verdict: Verdict =
     ruling ??
     (level === 'FAIL'
-      ? { kind: 'block', next: `fix what pve8to9 describes, then: ${releaseCheckCommand}` }
-      : { kind: 'warn', next: 'decide whether this matters for your cluster before you continue' });
+      ? { kind: 'block', advice: `fix what pve8to9 describes, then: ${releaseCheckCommand}` }
+      : { kind: 'warn', advice: 'decide whether this matters for your cluster before you continue' });
   if (verdict.kind === 'expected') return [];
   const key = verdict.kind === 'ask' ? { key: { kind: 'pve8to9', names: [verdict.name] } as const } : {};
-  return [{ ...problem, severity: verdict.kind === 'warn' ? 'warning' : 'blocker', next: verdict.next, ...key }];
+  return [{ ...problem, severity: verdict.kind === 'warn' ? 'warning' : 'blocker', advice: verdict.advice, ...key }];
 }

@@ -44,9 +44,9 @@ function describeUnfinishedUpgrade({ upgradeUnit, host: { dpkgAudit }, pending, 
   if (upgradeUnit.kind === 'working')
     return {
       ...problem,
-      what: 'the upgrade is still running',
-      seen: `${releaseUpgradeUnit} is active`,
-      next: 'do not reboot; wait for it',
+      headline: 'the upgrade is still running',
+      evidence: `${releaseUpgradeUnit} is active`,
+      advice: 'do not reboot; wait for it',
     };
   const evidence = [
     `pve-manager is at ${pveVersion}`,
@@ -54,25 +54,25 @@ function describeUnfinishedUpgrade({ upgradeUnit, host: { dpkgAudit }, pending, 
     ...(dpkgAudit.known && dpkgAudit.value !== '' ? [formatDpkgAudit(dpkgAudit.value).slice(0, 500)] : []),
     pending.known ? `${pluralize(pending.value.changes.length, 'package')} left to install` : pending.why,
   ];
-  const next = 'do not reboot; finish the upgrade with the commands below';
-  return { ...problem, what: 'the upgrade is incomplete', seen: evidence.join('; '), next };
+  const advice = 'do not reboot; finish the upgrade with the commands below';
+  return { ...problem, headline: 'the upgrade is incomplete', evidence: evidence.join('; '), advice };
 }
 
 const proxmoxPackagePattern = /^(pve-|proxmox-|libpve-|qemu-server$)/;
 
 function checkPatchLevel({ pveVersion, pending, phase }: NodeReleaseFacts): readonly ReleaseProblem[] {
-  const next = 'install all updates of Proxmox VE 8 first: proxroll run, or apt-get dist-upgrade on a drained node';
-  const problem = { check: 'release-version', what: 'Proxmox VE is not at the newest 8.4', next } as const;
-  if (compareVersions(pveVersion, '8.4') < 0) return [{ ...problem, severity: 'blocker', seen: `pve-manager is at ${pveVersion}` }];
+  const advice = 'install all updates of Proxmox VE 8 first: proxroll run, or apt-get dist-upgrade on a drained node';
+  const problem = { check: 'release-version', headline: 'Proxmox VE is not at the newest 8.4', advice } as const;
+  if (compareVersions(pveVersion, '8.4') < 0) return [{ ...problem, severity: 'blocker', evidence: `pve-manager is at ${pveVersion}` }];
   if (phase === 'sources-switched') return [];
   if (!pending.known) return [buildUnknownProblem('release-version', 'cannot tell whether all updates are installed', pending.why)];
   // If some of the sources are already switched, the pending packages belong to the new release.
   const changes = findReleaseUpgrades(pending.value).length > 0 ? [] : pending.value.changes;
   const names = changes.map(({ name }) => name).filter((name) => proxmoxPackagePattern.test(name));
-  if (names.length > 0) return [{ ...problem, severity: 'blocker', seen: `updates are pending for ${formatShortList(names)}` }];
+  if (names.length > 0) return [{ ...problem, severity: 'blocker', evidence: `updates are pending for ${formatShortList(names)}` }];
   // Stale package lists hide updates. 8.4.9 is the first version with all the tools that prepare for the upgrade.
   if (compareVersions(pveVersion, '8.4.9') >= 0) return [];
-  return [{ ...problem, severity: 'warning', seen: `pve-manager is at ${pveVersion}, and its package lists offer no update` }];
+  return [{ ...problem, severity: 'warning', evidence: `pve-manager is at ${pveVersion}, and its package lists offer no update` }];
 }
 
 const cephReleasesBeforeSquid = ['octopus', 'pacific', 'quincy', 'reef'];
@@ -88,9 +88,9 @@ function checkCephRelease({ installed }: NodeReleaseFacts, { release = '' }: Pic
     {
       check: 'release-ceph',
       severity: 'blocker',
-      what: 'Ceph must be upgraded to 19.2 (Squid) first',
-      seen: evidence.join('; '),
-      next: `while all nodes run Proxmox VE 8, switch to the ceph-${newRelease.cephName} repository and upgrade Ceph in this order: ${cephReleaseUpgradeSteps}`,
+      headline: 'Ceph must be upgraded to 19.2 (Squid) first',
+      evidence: evidence.join('; '),
+      advice: `while all nodes run Proxmox VE 8, switch to the ceph-${newRelease.cephName} repository and upgrade Ceph in this order: ${cephReleaseUpgradeSteps}`,
     },
   ];
 }
@@ -108,9 +108,9 @@ function checkFreeSpace({ host: { fileSystems } }: NodeReleaseFacts): readonly R
     {
       check: 'release-space',
       severity: root.freeBytes < requiredFreeBytes ? 'blocker' : 'warning',
-      what: 'the root file system has little space for the upgrade',
-      seen: `${formatBytes(root.freeBytes)} free; 5 GB are required and 10 GB recommended`,
-      next: 'free up space: apt-get clean; apt autoremove; journalctl --vacuum-size=200M',
+      headline: 'the root file system has little space for the upgrade',
+      evidence: `${formatBytes(root.freeBytes)} free; 5 GB are required and 10 GB recommended`,
+      advice: 'free up space: apt-get clean; apt autoremove; journalctl --vacuum-size=200M',
     },
   ];
 }
@@ -123,9 +123,9 @@ function checkHolds({ host: { aptHolds } }: NodeReleaseFacts): readonly ReleaseP
     {
       check: 'release-packages',
       severity: 'blocker',
-      what: `${pluralize(held.length, 'held package')} would not be upgraded`,
-      seen: formatList(held),
-      next: `apt-mark unhold ${posixQuoteAll(held)}`,
+      headline: `${pluralize(held.length, 'held package')} would not be upgraded`,
+      evidence: formatList(held),
+      advice: `apt-mark unhold ${posixQuoteAll(held)}`,
       // Proxmox VE does not work with a mix of its own packages from two releases.
       ...(held.some((name) => proxmoxPackagePattern.test(name)) ? {} : { key: { kind: 'held-packages', names: held } }),
     },
@@ -139,9 +139,9 @@ function checkSysctlConf({ sysctlKeys }: FactsBeforeUpgrade): readonly ReleasePr
     {
       check: 'release-sysctl',
       severity: 'blocker',
-      what: 'the settings in /etc/sysctl.conf would be lost after the upgrade',
-      seen: formatShortList(sysctlKeys.value),
-      next: "cat /etc/sysctl.conf >>/etc/sysctl.d/99-local.conf && sed -i 's/^[^#]/#&/' /etc/sysctl.conf",
+      headline: 'the settings in /etc/sysctl.conf would be lost after the upgrade',
+      evidence: formatShortList(sysctlKeys.value),
+      advice: "cat /etc/sysctl.conf >>/etc/sysctl.d/99-local.conf && sed -i 's/^[^#]/#&/' /etc/sysctl.conf",
     },
   ];
 }
@@ -155,9 +155,10 @@ function checkInterfacesArePinned({ interfaces }: FactsBeforeUpgrade): readonly 
     {
       check: 'release-interfaces',
       severity: 'blocker',
-      what: 'network interfaces may get other names after the upgrade, which would take the node offline',
-      seen: `named in /etc/network/interfaces, but not pinned: ${formatList(names)}`,
-      next: 'drain the node, run pve-network-interface-pinning generate, update the names in cluster.fw, and reboot; or keep console access ready',
+      headline: 'network interfaces may get other names after the upgrade, which would take the node offline',
+      evidence: `named in /etc/network/interfaces, but not pinned: ${formatList(names)}`,
+      advice:
+        'drain the node, run pve-network-interface-pinning generate, update the names in cluster.fw, and reboot; or keep console access ready',
       key: { kind: 'unpinned-interfaces', names },
     },
   ];
@@ -170,9 +171,9 @@ function checkBackupServer({ installed }: NodeReleaseFacts): readonly ReleasePro
     {
       check: 'release-packages',
       severity: 'warning',
-      what: `Proxmox Backup Server will be upgraded to ${newRelease.backupServerMajor} together with the node`,
-      seen: `proxmox-backup-server is at ${version}, and ${releaseCheckCommand} does not cover it`,
-      next: 'run its own checklist first: pbs3to4 --full',
+      headline: `Proxmox Backup Server will be upgraded to ${newRelease.backupServerMajor} together with the node`,
+      evidence: `proxmox-backup-server is at ${version}, and ${releaseCheckCommand} does not cover it`,
+      advice: 'run its own checklist first: pbs3to4 --full',
     },
   ];
 }

@@ -5,12 +5,12 @@ import type { ReleaseCheckName } from './explanations.ts';
 import { releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
 
 /** The texts do not name the node, so that equal problems of different nodes can be recognised. */
-export interface ReleaseProblem extends Pick<Finding, 'severity' | 'what' | 'seen' | 'next' | 'key'> {
+export interface ReleaseProblem extends Pick<Finding, 'severity' | 'headline' | 'evidence' | 'advice' | 'key'> {
   readonly check: ReleaseCheckName;
 }
 
-export function buildUnknownProblem(check: ReleaseCheckName, what: string, why: string): ReleaseProblem {
-  return { check, severity: 'unknown', what, seen: why, next: `fix the cause, then: ${releaseCheckCommand}` };
+export function buildUnknownProblem(check: ReleaseCheckName, headline: string, why: string): ReleaseProblem {
+  return { check, severity: 'unknown', headline, evidence: why, advice: `fix the cause, then: ${releaseCheckCommand}` };
 }
 
 export function mergeProblemsOfNodes(nodes: readonly { readonly node: string; readonly problems: readonly ReleaseProblem[] }[]): Finding[] {
@@ -18,7 +18,10 @@ export function mergeProblemsOfNodes(nodes: readonly { readonly node: string; re
   for (const { node, problems } of nodes)
     for (const original of problems) {
       // Errors of commands start with the name of the node.
-      const problem = { ...original, seen: original.seen.startsWith(`${node}: `) ? original.seen.slice(node.length + 2) : original.seen };
+      const problem = {
+        ...original,
+        evidence: original.evidence.startsWith(`${node}: `) ? original.evidence.slice(node.length + 2) : original.evidence,
+      };
       const text = JSON.stringify(problem);
       merged.set(text, { problem, affected: (merged.get(text)?.affected ?? new Set<string>()).add(node) });
     }
@@ -26,6 +29,6 @@ export function mergeProblemsOfNodes(nodes: readonly { readonly node: string; re
     const names = [...affected];
     // The subject is part of the id for `--accept`, which must stay the same while fewer and fewer nodes are affected.
     const subject = names.length > 1 || problem.key !== undefined ? 'cluster' : names.join();
-    return { ...problem, subject, what: `${formatList(names)}: ${problem.what}` };
+    return { ...problem, subject, headline: `${formatList(names)}: ${problem.headline}` };
   });
 }

@@ -28,24 +28,24 @@ export function checkSources(
 
 function checkTranslatedEntry({ path, firstLine, uris, suites, isThirdParty }: ClassifiedSourceEntry): readonly ReleaseProblem[] {
   const repository = toSingleLine([...uris, ...suites].join(' '), 300);
-  const found = { check: 'release-sources', seen: `${path}, line ${firstLine}: ${repository}` } as const;
+  const found = { check: 'release-sources', evidence: `${path}, line ${firstLine}: ${repository}` } as const;
   if (isThirdParty) {
     if (!new RegExp(`${oldRelease.codename}|debian[_/-]?12`, 'i').test(repository)) return [];
-    const next = `ask the vendor for the entry for Debian ${newRelease.debianMajor}; the printed commands leave this one as it is`;
-    return [{ ...found, severity: 'warning', what: 'a third-party repository seems to be made for Debian 12', next }];
+    const advice = `ask the vendor for the entry for Debian ${newRelease.debianMajor}; the printed commands leave this one as it is`;
+    return [{ ...found, severity: 'warning', headline: 'a third-party repository seems to be made for Debian 12', advice }];
   }
   if (suites.every((suite) => suite.split('-')[0] === codename && !suite.includes('backports'))) return [];
-  const next = `remove this entry, or write it as usual with the suite ${oldRelease.codename}`;
-  return [{ ...found, severity: 'blocker', what: `a Debian or Proxmox repository cannot be switched to ${codename}`, next }];
+  const advice = `remove this entry, or write it as usual with the suite ${oldRelease.codename}`;
+  return [{ ...found, severity: 'blocker', headline: `a Debian or Proxmox repository cannot be switched to ${codename}`, advice }];
 }
 
 function describeUnavailableThirdParty({ uri, reason }: RepositoryFailure): ReleaseProblem {
   return {
     check: 'release-sources',
     severity: 'blocker',
-    what: `a third-party repository is not available for ${codename}`,
-    seen: `${uri}: ${reason}`,
-    next: 'replace or remove the entry; otherwise the printed commands disable it, and its packages get no more updates',
+    headline: `a third-party repository is not available for ${codename}`,
+    evidence: `${uri}: ${reason}`,
+    advice: 'replace or remove the entry; otherwise the printed commands disable it, and its packages get no more updates',
     key: { kind: 'repository', names: [uri.replace(/^[^/]*\/+/, '').replaceAll('/', '_')] },
   };
 }
@@ -55,16 +55,16 @@ function checkFetch({ failures, legacyKeyUris }: AptTrialResult): readonly Relea
     ...failures.map(({ uri, suite, reason }): ReleaseProblem => ({
       check: 'release-sources',
       severity: 'blocker',
-      what: 'apt cannot use a repository of the upgraded node',
-      seen: `${uri} ${suite}: ${reason}`,
-      next: adviseOnFetchFailure(reason),
+      headline: 'apt cannot use a repository of the upgraded node',
+      evidence: `${uri} ${suite}: ${reason}`,
+      advice: adviseOnFetchFailure(reason),
     })),
     ...legacyKeyUris.map((uri): ReleaseProblem => ({
       check: 'release-sources',
       severity: 'warning',
-      what: 'apt will no longer find the key of a repository after the upgrade',
-      seen: `the key of ${uri} is in /etc/apt/trusted.gpg, which apt 3 does not read`,
-      next: 'save the key in /etc/apt/keyrings, and name that file in the Signed-By option of the entry',
+      headline: 'apt will no longer find the key of a repository after the upgrade',
+      evidence: `the key of ${uri} is in /etc/apt/trusted.gpg, which apt 3 does not read`,
+      advice: 'save the key in /etc/apt/keyrings, and name that file in the Signed-By option of the entry',
     })),
   ];
 }
@@ -78,19 +78,24 @@ function adviseOnFetchFailure(reason: string): string {
 
 function checkKeyring({ path, sha1KeyIds }: KeyringFacts): readonly ReleaseProblem[] {
   const warning = { check: 'release-sources', severity: 'warning' } as const;
-  const next = "install the vendor's current key, or disable the repository; otherwise apt-get update fails after the upgrade";
+  const advice = "install the vendor's current key, or disable the repository; otherwise apt-get update fails after the upgrade";
   if (!sha1KeyIds.known)
     return [
       {
         ...warning,
-        what: `cannot tell whether apt 3 accepts the keys in ${path}`,
-        seen: sha1KeyIds.why,
-        next: `if they use SHA-1, ${next}`,
+        headline: `cannot tell whether apt 3 accepts the keys in ${path}`,
+        evidence: sha1KeyIds.why,
+        advice: `if they use SHA-1, ${advice}`,
       },
     ];
   if (sha1KeyIds.value.length === 0) return [];
   return [
-    { ...warning, what: `apt 3 will reject a key in ${path}`, seen: `self-signed with SHA-1: ${formatShortList(sha1KeyIds.value)}`, next },
+    {
+      ...warning,
+      headline: `apt 3 will reject a key in ${path}`,
+      evidence: `self-signed with SHA-1: ${formatShortList(sha1KeyIds.value)}`,
+      advice,
+    },
   ];
 }
 
@@ -134,9 +139,9 @@ function checkRemovals({ kernel, installed }: UpgradedNode, upgrade: PackageSet)
       {
         check: 'release-packages',
         severity: 'blocker',
-        what: 'the upgrade would remove packages that the node needs',
-        seen: formatShortList(vital),
-        next:
+        headline: 'the upgrade would remove packages that the node needs',
+        evidence: formatShortList(vital),
+        advice:
           installed['linux-image-amd64'] === undefined
             ? 'check that the node has a Debian and a Proxmox VE repository, and look for held, pinned or third-party packages'
             : "remove Debian's kernel package, which conflicts with Proxmox VE 9: apt-get remove linux-image-amd64",
@@ -145,8 +150,16 @@ function checkRemovals({ kernel, installed }: UpgradedNode, upgrade: PackageSet)
   // Every release upgrade replaces libraries with packages of another name.
   const others = upgrade.removals.filter((name) => !name.startsWith('lib'));
   if (others.length === 0) return [];
-  const what = `the upgrade will remove ${pluralize(others.length, 'package')} besides libraries`;
-  return [{ check: 'release-packages', severity: 'warning', what, seen: formatList(others), next: 'make sure that you do not need them' }];
+  const headline = `the upgrade will remove ${pluralize(others.length, 'package')} besides libraries`;
+  return [
+    {
+      check: 'release-packages',
+      severity: 'warning',
+      headline,
+      evidence: formatList(others),
+      advice: 'make sure that you do not need them',
+    },
+  ];
 }
 
 const targetVersions = [
@@ -168,9 +181,9 @@ function checkTargetVersions({ installed }: UpgradedNode, { changes, removals }:
     {
       check: 'release-packages',
       severity: 'blocker',
-      what: 'the upgrade would not reach the new release',
-      seen: missed.map(({ name, major, version = 'missing' }) => `${name} would be ${version} instead of ${major}.x`).join('; '),
-      next: `enable a repository for ${repositories}, and remove holds and the pins in /etc/apt/preferences.d; then: ${releaseCheckCommand}`,
+      headline: 'the upgrade would not reach the new release',
+      evidence: missed.map(({ name, major, version = 'missing' }) => `${name} would be ${version} instead of ${major}.x`).join('; '),
+      advice: `enable a repository for ${repositories}, and remove holds and the pins in /etc/apt/preferences.d; then: ${releaseCheckCommand}`,
     },
   ];
 }
@@ -181,15 +194,15 @@ function checkCephStaysOnItsRelease(upgrade: PackageSet): readonly ReleaseProble
     .map(({ name, from, to }) => ({
       check: 'release-ceph',
       severity: 'blocker',
-      what: 'the upgrade would also install another release of Ceph',
-      seen: `${name} ${from} to ${to}`,
-      next: `upgrade Ceph separately, and use the ceph-${newRelease.cephName} repository until all nodes run Proxmox VE ${newRelease.pveMajor}`,
+      headline: 'the upgrade would also install another release of Ceph',
+      evidence: `${name} ${from} to ${to}`,
+      advice: `upgrade Ceph separately, and use the ceph-${newRelease.cephName} repository until all nodes run Proxmox VE ${newRelease.pveMajor}`,
     }));
 }
 
 function checkKeptBack({ keptBack }: PackageSet): readonly ReleaseProblem[] {
   if (keptBack.length === 0) return [];
-  const what = `apt will not upgrade ${pluralize(keptBack.length, 'package')}`;
-  const next = 'after the upgrade, check whether these packages still work';
-  return [{ check: 'release-packages', severity: 'warning', what, seen: formatShortList(keptBack), next }];
+  const headline = `apt will not upgrade ${pluralize(keptBack.length, 'package')}`;
+  const advice = 'after the upgrade, check whether these packages still work';
+  return [{ check: 'release-packages', severity: 'warning', headline, evidence: formatShortList(keptBack), advice }];
 }

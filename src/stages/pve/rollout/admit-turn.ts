@@ -26,8 +26,8 @@ export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, cont
   const revised = addEffectsOfNodeSteps(replaceNodePlan(plan, fresh), node, steps, cluster, context);
   await admitRevisedPlan(revised, context, hasShrunk && !isApplied ? node : undefined);
   if (!isApplied) return;
-  const what = `someone else has already applied some of the planned updates: ${diffPackageSets(planned, set).gone}`;
-  await context.record({ type: 'warned', subject: node, what, next: '' });
+  const headline = `someone else has already applied some of the planned updates: ${diffPackageSets(planned, set).gone}`;
+  await context.record({ type: 'warned', subject: node, headline, advice: '' });
 }
 
 function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {

@@ -134,11 +134,11 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
     ({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting',
   );
   if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
-  const { what, seen } = error.reason;
-  const { next } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
-  await context.record({ type: 'warned', subject: node, what: `giving up on ${node} for this run: ${what} (${seen})`, next });
+  const { headline, evidence } = error.reason;
+  const { advice } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
+  await context.record({ type: 'warned', subject: node, headline: `giving up on ${node} for this run: ${headline} (${evidence})`, advice });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
   await waitForRestartedGuestsOrPause(node, context);
-  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${what}`], givenUp: true });
+  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${headline}`], givenUp: true });
   return true;
 }

@@ -25,9 +25,9 @@ export async function pauseBeforeNodeIfRequested(node: string, context: RunConte
   if (first === undefined) return;
   const kernel = getKernelAfterReboot(first.node, state);
   throw new PauseError('first-node.done', {
-    what: `${first.node} is patched; waiting for your go-ahead before patching ${node}`,
-    seen: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, now running kernel ${kernel}`}`,
-    next: `check that ${first.node} works as expected, then: proxroll resume`,
+    headline: `${first.node} is patched; waiting for your go-ahead before patching ${node}`,
+    evidence: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, now running kernel ${kernel}`}`,
+    advice: `check that ${first.node} works as expected, then: proxroll resume`,
   });
 }
 

@@ -61,9 +61,9 @@ async function waitUntilNodeIsUp(node: string, context: RunContext): Promise<voi
       advice: formatSwitchOnAdvice(node),
       onTimeout: () => {
         throw new PauseError('undrain.not-ready', {
-          what: `${node} is offline, so it stays drained`,
-          seen: why,
-          next: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
+          headline: `${node} is offline, so it stays drained`,
+          evidence: why,
+          advice: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
         });
       },
     };
@@ -80,8 +80,8 @@ function formatSwitchOnAdvice(node: string): string {
 /** The warnings are taken from the journal, because an earlier `proxroll undrain` may have given up waiting and left its own behind. */
 async function retractWaitWarnings(node: string, context: RunContext): Promise<void> {
   const advice = formatSwitchOnAdvice(node);
-  const texts = new Set(context.state().warnings.flatMap(({ what, next }) => (next === advice ? [what] : [])));
-  for (const what of texts) await retractRunWarning({ type: 'warned', subject: node, what, next: advice }, 'it is up', context);
+  const texts = new Set(context.state().warnings.flatMap((warning) => (warning.advice === advice ? [warning.headline] : [])));
+  for (const headline of texts) await retractRunWarning({ type: 'warned', subject: node, headline, advice }, 'it is up', context);
 }
 
 /** Returns `undefined` if the node is running, even if it refuses the login. */
@@ -90,9 +90,9 @@ async function findReasonNodeIsDown(node: string, context: RunContext): Promise<
     const cluster = await context.refreshClusterState();
     if (cluster.nodes.every(({ name }) => name !== node))
       throw new PauseError('undrain.not-ready', {
-        what: `${node} is no longer a member of the cluster`,
-        seen: `the members are ${cluster.nodes.map(({ name }) => name).join(', ')}`,
-        next: `join it to the cluster again, then: proxroll undrain ${node}; if it is gone for good: proxroll cancel`,
+        headline: `${node} is no longer a member of the cluster`,
+        evidence: `the members are ${cluster.nodes.map(({ name }) => name).join(', ')}`,
+        advice: `join it to the cluster again, then: proxroll undrain ${node}; if it is gone for good: proxroll cancel`,
       });
     const { host, online } = getNodeOrThrow(cluster, node);
     if (!host.answered) return online && (host.code === 'host-key' || host.code === 'login') ? undefined : host.why;

@@ -18,23 +18,27 @@ export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
     if (balancer === 'ha-manager') {
       const crs = await readCrsSetting(context);
       return isHaRebalanceEnabled(crs)
-        ? { yes: false, seen: `HA rebalancing is still on in datacenter.cfg (crs: ${crs ?? ''})` }
+        ? { yes: false, evidence: `HA rebalancing is still on in datacenter.cfg (crs: ${crs ?? ''})` }
         : { yes: true };
     }
     return (await runQuery(getHostShell(context, node), isProxlbActiveQuery))
-      ? { yes: false, seen: `ProxLB is still running on ${node}` }
+      ? { yes: false, evidence: `ProxLB is still running on ${node}` }
       : { yes: true };
   },
-  onTimeout: ({ node, balancer }, seen) => ({
+  onTimeout: ({ node, balancer }, evidence) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'
         ? {
-            what: "could not turn off the HA manager's automatic rebalancing",
-            seen,
-            next: 'check that /etc/pve is writable (pvecm status), then: proxroll resume',
+            headline: "could not turn off the HA manager's automatic rebalancing",
+            evidence,
+            advice: 'check that /etc/pve is writable (pvecm status), then: proxroll resume',
           }
-        : { what: `could not stop ProxLB on ${node}`, seen, next: `on ${node}: systemctl stop proxlb.service, then: proxroll resume` },
+        : {
+            headline: `could not stop ProxLB on ${node}`,
+            evidence,
+            advice: `on ${node}: systemctl stop proxlb.service, then: proxroll resume`,
+          },
   }),
 };
 
@@ -49,23 +53,23 @@ export const resumeLoadBalancerHandler: StepHandler<EnableBalancerStep> = {
   probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
     if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery)))
-      return { yes: false, seen: `ProxLB is not running on ${node}` };
+      return { yes: false, evidence: `ProxLB is not running on ${node}` };
     await context.record({ type: 'change.reverted', change: { kind: 'proxlb', node } });
     return { yes: true };
   },
-  onTimeout: ({ node, balancer }, seen) => ({
+  onTimeout: ({ node, balancer }, evidence) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'
         ? {
-            what: "could not turn the HA manager's automatic rebalancing back on",
-            seen,
-            next: 'restore the setting with the command that "proxroll loans" shows; then: proxroll resume',
+            headline: "could not turn the HA manager's automatic rebalancing back on",
+            evidence,
+            advice: 'restore the setting with the command that "proxroll loans" shows; then: proxroll resume',
           }
         : {
-            what: `could not restart ProxLB on ${node}`,
-            seen,
-            next: `on ${node}: systemctl start proxlb.service, then: proxroll resume`,
+            headline: `could not restart ProxLB on ${node}`,
+            evidence,
+            advice: `on ${node}: systemctl start proxlb.service, then: proxroll resume`,
           },
   }),
 };
@@ -81,19 +85,19 @@ async function stopRebalancing(node: string, context: RunContext): Promise<void>
 
 async function verifyRebalancingRestored(
   context: RunContext,
-): Promise<{ readonly yes: true } | { readonly yes: false; readonly seen: string }> {
+): Promise<{ readonly yes: true } | { readonly yes: false; readonly evidence: string }> {
   const change = findRebalanceChange(context);
   if (change === undefined) return { yes: true };
   const crs = await readCrsSetting(context);
-  if (crs === change.during) return { yes: false, seen: `HA rebalancing is still off in datacenter.cfg (crs: ${crs})` };
+  if (crs === change.during) return { yes: false, evidence: `HA rebalancing is still off in datacenter.cfg (crs: ${crs})` };
   const changed =
     crs === change.crs ? undefined : `someone changed the crs setting to ${crs ?? 'an empty value'} during the run, so it was not restored`;
   if (changed !== undefined)
     await context.record({
       type: 'warned',
       subject: 'cluster',
-      what: changed,
-      next: `to restore the value from before the run: ${formatRevertCommand(change)}`,
+      headline: changed,
+      advice: `to restore the value from before the run: ${formatRevertCommand(change)}`,
     });
   await context.record({ type: 'change.reverted', change, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };

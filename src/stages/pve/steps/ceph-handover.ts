@@ -156,7 +156,7 @@ async function warnIfItFails(node: string, what: string, action: () => Promise<v
 }
 
 async function warnAboutStall(node: string, problem: string, context: RunContext): Promise<void> {
-  await context.record({ type: 'warned', subject: node, what: `${problem}; Ceph may stall briefly during the reboot`, next: '' });
+  await context.record({ type: 'warned', subject: node, headline: `${problem}; Ceph may stall briefly during the reboot`, advice: '' });
 }
 
 /**
@@ -178,10 +178,10 @@ function waitUntilNoProblem(
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: pollIntervalMs, poll }, context);
 }
 
-function buildUnsafeRebootPause({ node, kind }: Step, cause: string, seen: string): PauseError {
+function buildUnsafeRebootPause({ node, kind }: Step, cause: string, evidence: string): PauseError {
   return new PauseError('reboot.unsafe', {
-    what: kind === 'manual' ? `it is not safe to work on ${node}: ${cause}` : `cannot reboot ${node}: ${cause}`,
-    seen,
-    next: 'check ceph -s, and wait until Ceph has recovered; then: proxroll resume',
+    headline: kind === 'manual' ? `it is not safe to work on ${node}: ${cause}` : `cannot reboot ${node}: ${cause}`,
+    evidence,
+    advice: 'check ceph -s, and wait until Ceph has recovered; then: proxroll resume',
   });
 }

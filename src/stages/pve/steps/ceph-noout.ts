@@ -45,7 +45,7 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
   probe: async ({ node }, before, context) => {
     const osdMap = await runQuery(getLocalShell(context), osdMapQuery);
     const isSet = listNooutTargets(buildNooutChange(node, before)).every((target) => hasNoout(osdMap, target));
-    return isSet ? { yes: true } : { yes: false, seen: `noout is not set for ${node}` };
+    return isSet ? { yes: true } : { yes: false, evidence: `noout is not set for ${node}` };
   },
   pollMs: 2000,
   onTimeout: createPauseOnTimeoutHandler(
@@ -66,14 +66,14 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     const osdMap = await runQuery(getLocalShell(context), osdMapQuery);
     const targets = listNooutTargets(change);
     if (targets.some((target) => hasNoout(osdMap, target)))
-      return { yes: false, seen: `noout is still set for ${node}`, next: `ceph osd unset-group noout ${targets.join(' ')}` };
+      return { yes: false, evidence: `noout is still set for ${node}`, advice: `ceph osd unset-group noout ${targets.join(' ')}` };
     await context.record({ type: 'change.reverted', change });
     return { yes: true };
   },
   pollMs: 2000,
-  onTimeout: ({ node }, seen, next = 'check ceph -s') => ({
+  onTimeout: ({ node }, evidence, advice = 'check ceph -s') => ({
     code: 'protect.failed',
-    reason: { what: `could not remove Ceph's noout flag for ${node}`, seen, next: `${next}, then: proxroll resume` },
+    reason: { headline: `could not remove Ceph's noout flag for ${node}`, evidence, advice: `${advice}, then: proxroll resume` },
   }),
 };
 
@@ -116,9 +116,10 @@ export async function assertOsdsSafeToStop(
 
 function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): PauseError {
   return new PauseError(code, {
-    what: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
-    seen: why,
-    next: 'wait until ceph -s shows all placement groups as active+clean; if it already does, check with "ceph osd pool ls detail" that every pool\'s size is greater than its min_size; then: proxroll resume',
+    headline: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
+    evidence: why,
+    advice:
+      'wait until ceph -s shows all placement groups as active+clean; if it already does, check with "ceph osd pool ls detail" that every pool\'s size is greater than its min_size; then: proxroll resume',
   });
 }
 

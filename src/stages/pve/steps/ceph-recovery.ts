@@ -48,8 +48,8 @@ export async function buildCephWaitResult(
   { problems, heals }: CephRecoveryStatus,
   context: RunContext,
 ): Promise<StepProbeResult> {
-  const seen = problems.join('; ');
-  if (!heals) return { yes: false, seen };
+  const evidence = problems.join('; ');
+  if (!heals) return { yes: false, evidence };
   const isSlow = await warnAboutSlowHealing(step, 'Ceph', problems, context);
-  return { yes: false, seen, alsoMs: healingTimeoutMs, isInterruptible: isSlow, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
+  return { yes: false, evidence, alsoMs: healingTimeoutMs, isInterruptible: isSlow, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
 }

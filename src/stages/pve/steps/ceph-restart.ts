@@ -79,18 +79,18 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     context.perRun.healthyCephRestart = { step: step.id, pids, sinceMs };
     return {
       yes: false,
-      seen: 'confirming that Ceph stays healthy',
+      evidence: 'confirming that Ceph stays healthy',
       afterMs: sinceMs + confirmationDelayMs - nowMs,
       alsoMs: 2 * confirmationDelayMs,
     };
   },
   pollMs: 2000,
-  onTimeout: ({ node, daemons }, seen, next = 'check ceph -s') => ({
+  onTimeout: ({ node, daemons }, evidence, advice = 'check ceph -s') => ({
     code: 'ceph.restart',
     reason: {
-      what: `the restart of ${formatCephDaemons(daemons)} on ${node} did not complete`,
-      seen,
-      next: `${next}, then: proxroll resume`,
+      headline: `the restart of ${formatCephDaemons(daemons)} on ${node} did not complete`,
+      evidence,
+      advice: `${advice}, then: proxroll resume`,
     },
   }),
 };
@@ -146,10 +146,10 @@ function findPendingUnit(node: string, units: readonly InspectedUnit[]): StepPro
   const unit = units.find(isStopped) ?? units.find(({ state, isOutdated }) => isOutdated || state !== 'active');
   if (unit === undefined) return undefined;
   const name = formatCephDaemon(unit.daemon);
-  const next = `on ${node}, check: journalctl -u ${getCephUnitName(unit.daemon)}`;
-  if (isStopped(unit)) return { yes: false, seen: `${name} is not running`, next, again: true, afterMs: confirmationDelayMs };
+  const advice = `on ${node}, check: journalctl -u ${getCephUnitName(unit.daemon)}`;
+  if (isStopped(unit)) return { yes: false, evidence: `${name} is not running`, advice, again: true, afterMs: confirmationDelayMs };
   // If the unit is still active with its old process, systemd has not received the restart request.
   if (unit.state === 'active')
-    return { yes: false, seen: `${name} has not restarted yet`, next, again: true, afterMs: confirmationDelayMs };
-  return { yes: false, seen: `${name} is ${unit.state}`, next };
+    return { yes: false, evidence: `${name} has not restarted yet`, advice, again: true, afterMs: confirmationDelayMs };
+  return { yes: false, evidence: `${name} is ${unit.state}`, advice };
 }

@@ -25,13 +25,13 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
     const change = findStoppedOsds(node, context);
     if (change !== undefined) {
       const phase = await readBootPhase(change, context);
-      if (phase === 'shutting-down') return { yes: false, seen: `${node} is shutting down` };
+      if (phase === 'shutting-down') return { yes: false, evidence: `${node} is shutting down` };
       if (phase === 'rebooted') {
         await forgetStoppedOsdsAfterBoot(node, context);
         return { yes: true };
       }
       const { problems } = await checkCephRecovery(listOsds(change), false, context);
-      if (problems.length > 0) return { yes: false, seen: problems.join('; ') };
+      if (problems.length > 0) return { yes: false, evidence: problems.join('; ') };
       await context.record({ type: 'change.reverted', change, rebootCalledOff: true });
     }
     if (!awaitsRecovery) return { yes: true };
@@ -39,12 +39,12 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
     return recovery.problems.length === 0 ? { yes: true } : buildCephWaitResult(step, recovery, context);
   },
   pollMs: 2000,
-  onTimeout: ({ node }, seen) => ({
+  onTimeout: ({ node }, evidence) => ({
     code: 'ceph.restart',
     reason: {
-      what: `the OSDs of ${node} have not recovered after its reboot was called off`,
-      seen,
-      next: `check ceph -s, and on ${node}: systemctl status 'ceph-osd@*'; then: proxroll resume`,
+      headline: `the OSDs of ${node} have not recovered after its reboot was called off`,
+      evidence,
+      advice: `check ceph -s, and on ${node}: systemctl status 'ceph-osd@*'; then: proxroll resume`,
     },
   }),
 };
@@ -82,7 +82,7 @@ export async function tryStartingStoppedOsds(node: string, context: RunContext):
     if (change !== undefined) await controlCephUnits(getHostShell(context, node), 'start', listOsds(change));
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    await context.record({ type: 'warned', subject: node, what: `could not start its OSDs again: ${error.message}`, next: '' });
+    await context.record({ type: 'warned', subject: node, headline: `could not start its OSDs again: ${error.message}`, advice: '' });
   }
 }
 

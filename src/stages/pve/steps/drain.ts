@@ -68,7 +68,7 @@ export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   },
   probe: (step, remembered, context) => drainHandler.probe(toDrainStep(step), remembered, context),
   pollMs: guestMoverPollIntervalMs,
-  onTimeout: (step, seen) => drainHandler.onTimeout(toDrainStep(step), seen),
+  onTimeout: (step, evidence) => drainHandler.onTimeout(toDrainStep(step), evidence),
 };
 
 function toDrainStep(step: StopGuestsStep): DrainStep {

@@ -66,7 +66,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     if (isQueued || status?.maintenanceRequested === true || status?.state === 'maintenance') return { yes: true };
     return {
       yes: false,
-      seen:
+      evidence:
         status === undefined
           ? `the HA manager does not list ${node}`
           : `the HA manager reports ${node} as ${status.state} and has not received the request to put it into maintenance`,
@@ -93,9 +93,10 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
     // The HA manager's status is only trusted once the request to end maintenance has been queued. Before that, the node may look normal
     // merely because the request to begin maintenance has not been processed yet.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
-      return { yes: false, seen: `the request to take ${node} out of HA maintenance has not been sent yet`, again: true };
+      return { yes: false, evidence: `the request to take ${node} out of HA maintenance has not been sent yet`, again: true };
     const status = (await readHaStatus(context)).nodes[node];
-    if (status?.maintenanceRequested === true) return { yes: false, seen: `the HA manager still has a maintenance request for ${node}` };
+    if (status?.maintenanceRequested === true)
+      return { yes: false, evidence: `the HA manager still has a maintenance request for ${node}` };
     if (context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node))
       await context.record({ type: 'change.reverted', change: { kind: 'ha-maintenance', node } });
     // The LRM starts only now, because it would otherwise find the request, and put the node back into maintenance for a moment.

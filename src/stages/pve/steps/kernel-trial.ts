@@ -27,14 +27,14 @@ export const armKernelTrialBootHandler: StepHandler<BootKernelOnceStep, { bootId
     if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
       return { yes: true, detail: `${trial.kernel} selected for the next boot only, with ${trial.before} as the fallback` };
-    return { yes: false, seen: `the boot loader of ${node} is not set to boot kernel ${trial.kernel} once`, again: true };
+    return { yes: false, evidence: `the boot loader of ${node} is not set to boot kernel ${trial.kernel} once`, again: true };
   },
-  onTimeout: ({ node, trial }, seen) => ({
+  onTimeout: ({ node, trial }, evidence) => ({
     code: 'trial.failed',
     reason: {
-      what: `could not set up a one-time boot of kernel ${trial.kernel} on ${node}`,
-      seen,
-      next: 'set "new_kernel: boot" to boot the new kernel without a trial, then: proxroll resume',
+      headline: `could not set up a one-time boot of kernel ${trial.kernel} on ${node}`,
+      evidence,
+      advice: 'set "new_kernel: boot" to boot the new kernel without a trial, then: proxroll resume',
     },
   }),
 };
@@ -53,7 +53,7 @@ export const makeNewKernelDefaultHandler: StepHandler<MakeKernelDefaultStep> = {
   probe: ({ node }, _remembered, context) => {
     const change = findActiveKernelTrialBoot(node, context);
     if (change === undefined) return Promise.resolve({ yes: true });
-    return Promise.resolve({ yes: false, seen: `${change.before} is still the default kernel on ${node}`, again: true });
+    return Promise.resolve({ yes: false, evidence: `${change.before} is still the default kernel on ${node}`, again: true });
   },
   onTimeout: createPauseOnTimeoutHandler(
     'trial.failed',
@@ -70,9 +70,9 @@ export async function rearmKernelTrialBoot(node: string, trial: KernelTrialBoot,
 /** Builds the `PauseError` for a node that should have booted a new kernel on trial but came back on the old one. */
 export function buildOldKernelBootedPauseError(node: string, running: string, { kernel }: KernelTrialBoot): PauseError {
   return new PauseError('reboot.old-kernel', {
-    what: `${node} came back on its old kernel`,
-    seen: `either kernel ${kernel} failed its trial boot or the node lost power afterwards; ${running} is running and remains the default`,
-    next: formatFailedBootAdvice(node, kernel, running),
+    headline: `${node} came back on its old kernel`,
+    evidence: `either kernel ${kernel} failed its trial boot or the node lost power afterwards; ${running} is running and remains the default`,
+    advice: formatFailedBootAdvice(node, kernel, running),
   });
 }
 
@@ -101,9 +101,9 @@ async function beginTrial(node: string, trial: KernelTrialBoot, bootId: string, 
     const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
     if (pinned !== undefined || pinnedForNextBoot !== undefined)
       throw new PauseError('trial.failed', {
-        what: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
-        seen: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
-        next: `on ${node}: proxmox-boot-tool kernel unpin, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
+        headline: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
+        evidence: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
+        advice: `on ${node}: proxmox-boot-tool kernel unpin, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
       });
     await context.record({ type: 'change.made', change: { kind: 'kernel-trial', node, bootId, ...trial } });
   }
@@ -123,8 +123,8 @@ async function endTrial(node: string, context: RunContext): Promise<void> {
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${node} will not boot its newest kernel: someone pinned ${pinnedForNextBoot ?? pinned ?? ''} during the run, and that pin was kept`,
-      next: formatRevertCommand(change),
+      headline: `${node} will not boot its newest kernel: someone pinned ${pinnedForNextBoot ?? pinned ?? ''} during the run, and that pin was kept`,
+      advice: formatRevertCommand(change),
     });
   await context.record({ type: 'change.reverted', change });
 }
@@ -135,7 +135,7 @@ function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: Kerne
 
 function buildUnverifiedKernelPause(change: KernelTrialChange, running: string): PauseError {
   const { node, kernel, before } = change;
-  const [seen, next] =
+  const [evidence, advice] =
     running === kernel
       ? [
           `${kernel} is running, but the node has not passed its health checks`,
@@ -145,7 +145,7 @@ function buildUnverifiedKernelPause(change: KernelTrialChange, running: string):
           `${running} is running: either ${kernel} failed to boot or the node lost power afterwards`,
           formatFailedBootAdvice(node, kernel, running),
         ];
-  return new PauseError('reboot.old-kernel', { what: `${before} remains the default kernel on ${node}`, seen, next });
+  return new PauseError('reboot.old-kernel', { headline: `${before} remains the default kernel on ${node}`, evidence, advice });
 }
 
 function formatFailedBootAdvice(node: string, kernel: string, running: string): string {

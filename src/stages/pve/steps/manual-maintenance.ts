@@ -16,7 +16,7 @@ export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   probe: (_step, _remembered, context) =>
     Promise.resolve(
       context.state().drainedAtMs === undefined
-        ? { yes: false, seen: 'the last safety checks have not passed yet' }
+        ? { yes: false, evidence: 'the last safety checks have not passed yet' }
         : { yes: true, detail: 'the maintenance has ended' },
     ),
   onTimeout: createPauseOnTimeoutHandler(

@@ -53,8 +53,8 @@ export async function loadKexecKernel(
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${node} will reboot normally because kernel ${next} could not be loaded for a quick boot: ${error.message}`,
-      next: `if this keeps happening, set reboot_by_node: { ${node}: normal }`,
+      headline: `${node} will reboot normally because kernel ${next} could not be loaded for a quick boot: ${error.message}`,
+      advice: `if this keeps happening, set reboot_by_node: { ${node}: normal }`,
     });
     return false;
   }
@@ -93,13 +93,13 @@ export async function updateKexecEligibility(node: string, context: RunContext):
   if (before === 'not yet') await markNodeEligibleForKexec(store, node);
   if (before !== 'lost' || reboot.step.by !== 'quick') return;
   if (await runQuery(shell, wasBootedByKexecQuery)) return markNodeEligibleForKexec(store, node);
-  const what = `${node} was not healthy after its quick boot, so it will reboot normally from now on`;
-  if (context.state().warnings.some((warning) => warning.what === what)) return;
+  const headline = `${node} was not healthy after its quick boot, so it will reboot normally from now on`;
+  if (context.state().warnings.some((warning) => warning.headline === headline)) return;
   await context.record({
     type: 'warned',
     subject: node,
-    what,
-    next: `to allow quick boots again: rm /var/lib/proxroll/${getKexecBootHistoryPath(node)}`,
+    headline,
+    advice: `to allow quick boots again: rm /var/lib/proxroll/${getKexecBootHistoryPath(node)}`,
   });
 }
 

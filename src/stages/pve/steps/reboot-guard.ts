@@ -47,7 +47,7 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
       ? { yes: true, detail: peers.join(', ') }
       : {
           yes: false,
-          seen: `the timer that alerts you if the node does not come back is not running on ${missing.join(', ')}`,
+          evidence: `the timer that alerts you if the node does not come back is not running on ${missing.join(', ')}`,
           again: true,
         };
   },
@@ -68,7 +68,7 @@ export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = 
         ? { yes: true }
         : {
             yes: false,
-            seen: `the timer that reports a failed reboot is still active on ${left.map((change) => change.node).join(', ')}`,
+            evidence: `the timer that reports a failed reboot is still active on ${left.map((change) => change.node).join(', ')}`,
             again: true,
           },
     );
@@ -111,8 +111,8 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
     await context.record({
       type: 'warned',
       subject: peer,
-      what: `could not prepare the notification that ${peer} sends if ${context.hosts.own} does not come back from its reboot`,
-      next: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's mail`,
+      headline: `could not prepare the notification that ${peer} sends if ${context.hosts.own} does not come back from its reboot`,
+      advice: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's mail`,
     });
   }
 }

@@ -120,8 +120,8 @@ export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'
   // The pending reboot is forgotten, so that the timeout starts from zero when the run is resumed.
   nodes.delete(node);
   throw new PauseError('reboot.refused', {
-    what: `${node} did not shut down after the reboot request`,
-    seen: `it is still running; ${log === '' ? 'the reboot command logged nothing' : `the reboot command logged: ${log}`}`,
-    next: `run systemd-inhibit --list on ${node} to see what blocks the reboot, and wait for it to finish; then: proxroll resume`,
+    headline: `${node} did not shut down after the reboot request`,
+    evidence: `it is still running; ${log === '' ? 'the reboot command logged nothing' : `the reboot command logged: ${log}`}`,
+    advice: `run systemd-inhibit --list on ${node} to see what blocks the reboot, and wait for it to finish; then: proxroll resume`,
   });
 }

@@ -133,7 +133,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const now = by === 'soft' && isSameBootIgnoringSoftReboots(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
     if (!hasRestarted(by, bootId, now)) {
       await assertNodeIsShuttingDown(node, by, context);
-      return { yes: false, seen: `${node} has not rebooted yet` };
+      return { yes: false, evidence: `${node} has not rebooted yet` };
     }
     const { upFor, kernel } = await runQueries(shell, { upFor: nodeUptimeQuery, kernel: runningKernelQuery });
     if (!upFor.known || !kernel.known) throw new UnreadableStateError(getFirstFailureReason([upFor, kernel]));
@@ -141,7 +141,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     if (isNodeUpSinceBeforeRebootRequest(node, upFor.value.programsS, context))
       return {
         yes: false,
-        seen: `${node} appears to have rebooted, but its uptime shows that it has been up since before the reboot request`,
+        evidence: `${node} appears to have rebooted, but its uptime shows that it has been up since before the reboot request`,
       };
     await forgetStoppedOsdsAfterBoot(node, context);
     if (by === 'soft' && isSameBootIgnoringSoftReboots(now, bootId)) {
@@ -161,9 +161,9 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
           detail: `kernel ${running}, which someone pinned during the run; ${expectedKernel} is not in use`,
         };
       throw new PauseError('reboot.old-kernel', {
-        what: `${node} booted an unexpected kernel`,
-        seen: `it is running ${running} instead of ${expectedKernel}`,
-        next: `check "proxmox-boot-tool kernel list" and "proxmox-boot-tool status" on ${node}, reboot it manually into ${expectedKernel}, then: proxroll resume`,
+        headline: `${node} booted an unexpected kernel`,
+        evidence: `it is running ${running} instead of ${expectedKernel}`,
+        advice: `check "proxmox-boot-tool kernel list" and "proxmox-boot-tool status" on ${node}, reboot it manually into ${expectedKernel}, then: proxroll resume`,
       });
     }
     if (by === 'quick' && (await runQuery(shell, wasBootedByKexecQuery)))
@@ -171,12 +171,12 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const instead = by === undefined ? '' : `, with a normal boot instead of the ${fastRebootLabels[by]}`;
     return { yes: true, kernel: running, detail: `kernel ${running}${instead}` };
   },
-  onTimeout: ({ node, trial, by }, seen) => ({
+  onTimeout: ({ node, trial, by }, evidence) => ({
     code: 'reboot.deadline',
     reason: {
-      what: `${node} has not come back from its reboot`,
-      seen,
-      next:
+      headline: `${node} has not come back from its reboot`,
+      evidence,
+      advice:
         trial === undefined
           ? `check the console of ${node}${by === 'quick' ? '; after a power cycle it boots normally;' : ','} then: proxroll resume`
           : `check the console of ${node}; after a power cycle it boots kernel ${trial.before}; then: proxroll resume`,
@@ -246,8 +246,8 @@ async function warnAboutSurvivingProcesses(node: string, userspaceUptimeS: numbe
   await context.record({
     type: 'warned',
     subject: node,
-    what: `${formatList(names)} kept running during the soft reboot and may still use replaced libraries`,
-    next: `restart ${names.length === 1 ? 'it' : 'them'} on ${node}`,
+    headline: `${formatList(names)} kept running during the soft reboot and may still use replaced libraries`,
+    advice: `restart ${names.length === 1 ? 'it' : 'them'} on ${node}`,
   });
 }
 
@@ -350,9 +350,9 @@ async function waitUntilGuestsAutostarted(node: string, context: RunContext): Pr
       waitingFor: `${node} to start its guests, because it has booted since it was drained`,
       onTimeout: () => {
         throw new PauseError('reboot.unsafe', {
-          what: `${formatRefusal(node, context)}: it has booted and is still starting its guests`,
-          seen: `pve-guests is ${pveGuestsState}`,
-          next: `on ${node}: systemctl status pve-guests; then: proxroll resume`,
+          headline: `${formatRefusal(node, context)}: it has booted and is still starting its guests`,
+          evidence: `pve-guests is ${pveGuestsState}`,
+          advice: `on ${node}: systemctl status pve-guests; then: proxroll resume`,
         });
       },
     };
@@ -381,9 +381,9 @@ async function assertNodeEmpty(
   const here = await evaluate((situation) => filterGuestsToEvacuate(guests, cluster, situation), beginRound(session));
   if (here.length + unknownVms.length > 0)
     throw new PauseError('reboot.unsafe', {
-      what: `${formatRefusal(node, context)}: guests are running on it`,
-      seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
-      next: `find out who started these guests on ${node}, then: proxroll resume`,
+      headline: `${formatRefusal(node, context)}: guests are running on it`,
+      evidence: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
+      advice: `find out who started these guests on ${node}, then: proxroll resume`,
     });
   await decideAndPerform((situation) => recordGuestsLeftOnNode(node, { guests, cluster }, situation), session);
 }
@@ -403,9 +403,9 @@ async function assertQuorum(node: string, cluster: ClusterState, context: RunCon
       waitingFor: 'a missing quorum vote',
       onTimeout: () => {
         throw new PauseError('reboot.unsafe', {
-          what: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
-          seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
-          next: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
+          headline: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
+          evidence: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
+          advice: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
         });
       },
     };

@@ -47,42 +47,42 @@ export function listNodeRecoveryProblems(
       before.activeServices
         .filter((unit) => services[unit] !== 'active')
         .map((unit): RecoveryProblem => {
-          const what = formatServiceState(unit, node, services[unit] ?? 'missing');
+          const headline = formatServiceState(unit, node, services[unit] ?? 'missing');
           // systemd reports a unit that no longer exists as inactive.
-          return isManual && services[unit] === 'inactive' ? { what, key: { kind: 'unit', names: [`${unit}.service`] } } : { what };
+          return isManual && services[unit] === 'inactive' ? { headline, key: { kind: 'unit', names: [`${unit}.service`] } } : { headline };
         }),
     ),
     ...checkReading(now.failed, (failed) =>
       failed
         .filter((unit) => !before.failedUnits.includes(unit))
         .map((unit) => ({
-          what: `${unit} on ${node} has failed since ${isManual ? 'the drain' : 'patching began'}`,
+          headline: `${unit} on ${node} has failed since ${isManual ? 'the drain' : 'patching began'}`,
           key: { kind: 'unit', names: [unit] },
         })),
     ),
-    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [{ what: `dpkg on ${node} has unfinished packages: ${audit}` }])),
+    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [{ headline: `dpkg on ${node} has unfinished packages: ${audit}` }])),
     ...checkReading(now.zfs, (zfs) => listPoolProblems(node, zfs)),
     ...listMissingNames(before.links && listPermanentLinks(before.links), now.links, (link) => ({
-      what: `network interface ${link} on ${node} is no longer up`,
+      headline: `network interface ${link} on ${node} is no longer up`,
       key: { kind: 'interface', names: [link] },
     })),
     ...(before.clockSynchronised === true && !hasStoppedGuests
       ? checkReading(now.clockSynchronised, (yes) =>
-          yes ? [] : [{ what: `the clock of ${node} is not synchronised yet`, key: { kind: 'clock', names: [] } }],
+          yes ? [] : [{ headline: `the clock of ${node} is not synchronised yet`, key: { kind: 'clock', names: [] } }],
         )
       : []),
     ...checkReading(now.pmxcfs, (state) =>
-      state === 'writable' ? [] : [{ what: `/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}` }],
+      state === 'writable' ? [] : [{ headline: `/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}` }],
     ),
     ...(isStandalone
       ? []
-      : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [{ what: `${node} reports that it has no quorum` }]))),
+      : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [{ headline: `${node} reports that it has no quorum` }]))),
     // A lost corosync link may be overridden with `--accept`. If the node has rejoined the cluster with quorum, another link must be
     // working.
     ...(isStandalone
       ? []
       : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => ({
-          what: `corosync on ${node}: ${link} is not connected`,
+          headline: `corosync on ${node}: ${link} is not connected`,
           key: { kind: 'corosync-link', names: [link.replaceAll(' ', '-')] },
         }))),
   ];
@@ -95,11 +95,11 @@ export function listNodeRecoveryProblems(
 function listPoolProblems(node: string, zfs: ZfsHealth): readonly RecoveryProblem[] {
   if (zfs.kind !== 'unhealthy') return [];
   const { pools = [], text } = zfs;
-  if (pools.length === 0) return [{ what: `ZFS on ${node}: ${text}` }];
+  if (pools.length === 0) return [{ headline: `ZFS on ${node}: ${text}` }];
   return pools
     .filter(({ condition }) => condition !== 'whole' && condition !== 'repaired')
     .map((pool) => ({
-      what: `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`,
+      headline: `${describeZfsPoolProblem(node, pool)}: ${pool.evidence}`,
       ...(pool.condition === 'sick' && pool.state === 'DEGRADED'
         ? { key: { kind: 'degraded-pool', names: [pool.name, ...listPoolFaults(pool)] } }
         : {}),
@@ -110,8 +110,8 @@ function listPoolProblems(node: string, zfs: ZfsHealth): readonly RecoveryProble
  * Lists a pool's faults, such as `sdb3-UNAVAIL`, so that accepting one lost disk does not cover a second. The error counts in parentheses
  * are left out, because they keep rising on a disk that is already known to be faulty.
  */
-function listPoolFaults({ seen }: ZfsPoolFacts): readonly string[] {
-  const faults = seen.replaceAll(/ \([^()]*\)/g, '').split(', ');
+function listPoolFaults({ evidence }: ZfsPoolFacts): readonly string[] {
+  const faults = evidence.replaceAll(/ \([^()]*\)/g, '').split(', ');
   return faults.map((fault) => fault.replaceAll(' ', '-'));
 }
 
@@ -193,12 +193,12 @@ export function listClusterRecoveryProblems(
       members.kind === 'lone'
         ? isStandalone
           ? []
-          : [{ what: `${members.ownNode} has had no contact with the cluster since its pve-cluster service started` }]
+          : [{ headline: `${members.ownNode} has had no contact with the cluster since its pve-cluster service started` }]
         : [
             ...members.nodes
               .filter(({ name, online }) => !online && (name === node || !excludedNodes.includes(name)))
-              .map(({ name }) => ({ what: `${name} is offline in the cluster` })),
-            ...(members.quorate ? [] : [{ what: 'the cluster has no quorum' }]),
+              .map(({ name }) => ({ headline: `${name} is offline in the cluster` })),
+            ...(members.quorate ? [] : [{ headline: 'the cluster has no quorum' }]),
           ],
     ),
     ...checkReading(now.resources, (resources) => listResourceProblems(node, before, resources, pendingVmids)),
@@ -216,16 +216,16 @@ function listResourceProblems(
   return [
     // For a few seconds after a boot the node reports no memory (measured), and later decisions need that value.
     ...(row === undefined || row.status !== 'online' || row.memoryBytes === undefined
-      ? [{ what: `${node} is not reporting its status to the cluster yet` }]
+      ? [{ headline: `${node} is not reporting its status to the cluster yet` }]
       : []),
     ...before.storages
       .filter((storage) => !available.includes(storage) && !mayStorageDependOnStoppedGuest(storage, resources.storages, pendingVmids))
       .map((storage): RecoveryProblem => ({
-        what: `storage ${storage} is not available on ${node}`,
+        headline: `storage ${storage} is not available on ${node}`,
         key: { kind: 'storage', names: [storage] },
       })),
     ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(({ title }) => ({
-      what: `${title} is set to start at boot on ${node} but is not running`,
+      headline: `${title} is set to start at boot on ${node} but is not running`,
     })),
   ];
 }
@@ -277,7 +277,7 @@ export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefi
 }
 
 function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly RecoveryProblem[]): readonly RecoveryProblem[] {
-  return reading.known ? listProblems(reading.value) : [{ what: reading.why }];
+  return reading.known ? listProblems(reading.value) : [{ headline: reading.why }];
 }
 
 /** Reports a problem for each name that is in `before` but not in `now`. Nothing is reported if `before` is unknown. */

@@ -55,12 +55,12 @@ export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
     if (answer.yes) await updateKexecEligibility(step.node, context);
     return answer;
   },
-  onTimeout: ({ node, isManual }, seen, next = defaultAdvice) => ({
+  onTimeout: ({ node, isManual }, evidence, advice = defaultAdvice) => ({
     code: 'rejoin.deadline',
     reason: {
-      what: isManual === true ? describeUndrainFailure(node) : `the cluster has not recovered after patching ${node}`,
-      seen,
-      next,
+      headline: isManual === true ? describeUndrainFailure(node) : `the cluster has not recovered after patching ${node}`,
+      evidence,
+      advice,
     },
   }),
 };
@@ -86,7 +86,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   const found = [
     ...nodeView.problems,
     ...clusterView.problems,
-    ...ha.problems.map((what) => ({ what })),
+    ...ha.problems.map((headline) => ({ headline })),
     ...toCephProblems(ceph),
     ...redundancy.problems,
   ];
@@ -95,7 +95,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     isManual ? protectReturningGuests(found, listReturningGuests(step.node, context)) : found,
     listAcceptedIds(context.state()),
   );
-  const problems = open.map(({ what }) => what);
+  const problems = open.map(({ headline }) => headline);
   if (problems.length > 0) {
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
@@ -107,19 +107,19 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
     const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
-    const seen = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
-    const repair = ha.next ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.next ?? findCephAdvice(step.node, ceph);
+    const evidence = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
+    const repair = ha.advice ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.advice ?? findCephAdvice(step.node, ceph);
     if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
       throw new PauseError('rejoin.deadline', {
-        what: describeUndrainFailure(step.node),
-        seen,
-        next: addAcceptAdvice(repair, acceptable),
+        headline: describeUndrainFailure(step.node),
+        evidence,
+        advice: addAcceptAdvice(repair, acceptable),
         acceptable,
       });
     const answer: StepProbeResult = {
       yes: false,
-      seen,
-      ...(acceptable.length === 0 ? omitUndefined({ next: repair }) : { next: addAcceptAdvice(repair, acceptable), acceptable }),
+      evidence,
+      ...(acceptable.length === 0 ? omitUndefined({ advice: repair }) : { advice: addAcceptAdvice(repair, acceptable), acceptable }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
       isInterruptible: isSlowHealing,
       ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
@@ -128,16 +128,18 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     return answer;
   }
   for (const storage of clusterView.unreachableStorages) {
-    const next = `if the storage server should be online, check it with: pvesm status --storage ${storage}`;
+    const advice = `if the storage server should be online, check it with: pvesm status --storage ${storage}`;
     await context.record({
       type: 'warned',
       subject: step.node,
-      what: `storage ${storage} is now unreachable from all nodes; it holds no guest disks`,
-      next,
+      headline: `storage ${storage} is now unreachable from all nodes; it holds no guest disks`,
+      advice,
     });
   }
   if (nodeView.errors.length === 0)
-    return accepted.length === 0 ? { yes: true } : { yes: true, detail: `accepted: ${accepted.map(({ what }) => what).join('; ')}` };
+    return accepted.length === 0
+      ? { yes: true }
+      : { yes: true, detail: `accepted: ${accepted.map(({ headline }) => headline).join('; ')}` };
   const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
   if (kernelErrors.length === 0)
     return {
@@ -148,15 +150,17 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: evidence };
   // The run pauses at once, because waiting does not make kernel errors go away.
   throw new PauseError('rejoin.kernel-error', {
-    what: `${step.node} is back, but its kernel has logged new errors`,
-    seen: evidence,
-    next: `review them with journalctl -k -p err on ${step.node}; if they are harmless, proxroll resume accepts them for all nodes in this run`,
+    headline: `${step.node} is back, but its kernel has logged new errors`,
+    evidence,
+    advice: `review them with journalctl -k -p err on ${step.node}; if they are harmless, proxroll resume accepts them for all nodes in this run`,
     kernelErrors,
   });
 }
 
 function toCephProblems({ problems, expendable = [] }: CephRecoveryStatus): readonly RecoveryProblem[] {
-  return problems.map((what) => (expendable.length === 0 ? { what } : { what, key: { kind: 'ceph-daemon', names: expendable } }));
+  return problems.map((headline) =>
+    expendable.length === 0 ? { headline } : { headline, key: { kind: 'ceph-daemon', names: expendable } },
+  );
 }
 
 function findCephAdvice(node: string, { problems, heals, expendable = [], hasDownOsds }: CephRecoveryStatus): string | undefined {
@@ -262,11 +266,11 @@ async function checkNode(step: WaitForNodeRecoveryStep, context: RunContext): Pr
   ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
   const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
   if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
-  if (!kernelErrors.known) return { problems: [...problems, { what: kernelErrors.why }], ...recovering, errors: [] };
+  if (!kernelErrors.known) return { problems: [...problems, { headline: kernelErrors.why }], ...recovering, errors: [] };
   const errors = listNewKernelErrors(before, kernelErrors.value);
   if (!isManual || errors.length === 0 || context.runtime.config.kernel_errors === 'warn') return { problems, ...recovering, errors };
   // After manual maintenance, new kernel errors are accepted by id, together with all other differences.
-  const difference: RecoveryProblem = { what: formatNewKernelErrors(node, errors), key: { kind: 'kernel-errors', names: errors } };
+  const difference: RecoveryProblem = { headline: formatNewKernelErrors(node, errors), key: { kind: 'kernel-errors', names: errors } };
   return { problems: [...problems, difference], ...recovering, errors: [] };
 }
 
@@ -327,9 +331,9 @@ function assertOnbootGuestsRunning({ id, node }: WaitForNodeRecoveryStep, down: 
   const titles = down.map(({ title }) => title).join(', ');
   const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
   throw new PauseError('guest.lost', {
-    what: `${node} is back, but ${titles} ${does} not running`,
-    seen: `${node} has finished starting its guests at boot, but did not start ${it}`,
-    next: `check the task log of ${node} and start ${it}, then: proxroll resume (you can resume even if you leave ${it} stopped)`,
+    headline: `${node} is back, but ${titles} ${does} not running`,
+    evidence: `${node} has finished starting its guests at boot, but did not start ${it}`,
+    advice: `check the task log of ${node} and start ${it}, then: proxroll resume (you can resume even if you leave ${it} stopped)`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
 }
@@ -337,14 +341,14 @@ function assertOnbootGuestsRunning({ id, node }: WaitForNodeRecoveryStep, down: 
 async function checkHaRecovery(
   node: string,
   context: RunContext,
-): Promise<{ readonly problems: readonly string[]; readonly next?: string }> {
+): Promise<{ readonly problems: readonly string[]; readonly advice?: string }> {
   const { ha } = context.getClusterState();
   if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
   const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());
-  const next = findHaRecoveryAdvice(node, now);
+  const advice = findHaRecoveryAdvice(node, now);
   return {
     problems: listHaRecoveryProblems(node, now, isLrmBlocked(node, context.state().temporaryChanges)),
-    ...(next === undefined ? {} : { next }),
+    ...(advice === undefined ? {} : { advice }),
   };
 }
 

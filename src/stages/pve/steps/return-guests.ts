@@ -30,11 +30,11 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
     if (result.kind === 'reached') return;
     // The step pauses the run itself. If it merely failed, the engine would retry it and wait for the whole timeout again.
     const now = await checkGuestsAreHome(step, context);
-    if (!now.yes) throw new PauseError('return.deadline', buildTimeoutReason(step, now.seen));
+    if (!now.yes) throw new PauseError('return.deadline', buildTimeoutReason(step, now.evidence));
   },
   probe: (step, _remembered, context) => checkGuestsAreHome(step, context),
   pollMs: guestMoverPollIntervalMs,
-  onTimeout: (step, seen) => ({ code: 'return.deadline', reason: buildTimeoutReason(step, seen) }),
+  onTimeout: (step, evidence) => ({ code: 'return.deadline', reason: buildTimeoutReason(step, evidence) }),
 };
 
 function checkGuestsAreHome(step: MoveGuestsBackStep, context: RunContext): Promise<StepProbeResult> {
@@ -51,10 +51,10 @@ function prefetchForNextNode(step: MoveGuestsBackStep, move: GuestMove, context:
   if (isLast && isCleanedUp && findNextNode(step, run) !== undefined) context.prefetchClusterState();
 }
 
-function buildTimeoutReason({ node }: MoveGuestsBackStep, seen: string): PauseReason {
+function buildTimeoutReason({ node }: MoveGuestsBackStep, evidence: string): PauseReason {
   return {
-    what: `timed out while returning guests to ${node}`,
-    seen,
-    next: 'proxroll status lists the guests that have not been moved back; to try again: proxroll resume',
+    headline: `timed out while returning guests to ${node}`,
+    evidence,
+    advice: 'proxroll status lists the guests that have not been moved back; to try again: proxroll resume',
   };
 }

@@ -41,8 +41,8 @@ export async function warnAboutSlowHealing(
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${what}: ${problems.join('; ')}`,
-      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `${statusCommands[system]} on ${node}`}`,
+      headline: `${what}: ${problems.join('; ')}`,
+      advice: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `${statusCommands[system]} on ${node}`}`,
     });
   return true;
 }

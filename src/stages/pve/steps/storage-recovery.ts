@@ -20,11 +20,11 @@ export function listMissingZfsPools(
   names: QueryResult<readonly string[]>,
 ): readonly RecoveryProblem[] {
   if (before.length === 0) return [];
-  if (!names.known) return [{ what: names.why }];
+  if (!names.known) return [{ headline: names.why }];
   const imported = health.known && health.value.kind === 'absent' ? [] : names.value;
   return before
     .filter((pool) => !imported.includes(pool))
-    .map((pool) => ({ what: `ZFS pool ${pool} is no longer imported on ${node}`, key: { kind: 'zfs-pool', names: [pool] } }));
+    .map((pool) => ({ headline: `ZFS pool ${pool} is no longer imported on ${node}`, key: { kind: 'zfs-pool', names: [pool] } }));
 }
 
 export interface RedundancyRecovery {
@@ -32,7 +32,7 @@ export interface RedundancyRecovery {
   readonly problems: readonly RecoveryProblem[];
   /** The storage system that is resyncing. The field is set only if the resync will resolve all problems. */
   readonly healingSystem?: RedundancySystem;
-  readonly next?: string;
+  readonly advice?: string;
 }
 
 /**
@@ -46,7 +46,7 @@ export async function checkRedundancyRecovery(node: string, before: NodeHealthBa
   if (baseline.length === 0) return { problems: [] };
   const shell = getHostShell(context, node);
   const { detected } = await runQueries(shell, { detected: redundancySystemsQuery });
-  if (!detected.known) return { problems: [{ what: detected.why }] };
+  if (!detected.known) return { problems: [{ headline: detected.why }] };
   const systems = detected.value.filter((system) => baseline.some((volume) => volume.system === system));
   const shortfalls = listRedundancyShortfalls(node, baseline, await readRedundantStorages(shell, systems));
   // A volume that will not heal by itself is named first, because it needs the administrator.
@@ -54,8 +54,8 @@ export async function checkRedundancyRecovery(node: string, before: NodeHealthBa
   const first = stuck ?? shortfalls[0];
   if (first === undefined) return { problems: [] };
   const problem = shortfalls.length === 1 ? first.problem : `${first.problem}, and ${shortfalls.length - 1} more`;
-  const next = `restore the redundancy, or accept the risk by adding ${first.system} to unchecked_storage; then: proxroll resume`;
+  const advice = `restore the redundancy, or accept the risk by adding ${first.system} to unchecked_storage; then: proxroll resume`;
   const names = shortfalls.flatMap(({ remainingPaths }) => (remainingPaths === undefined ? [] : [remainingPaths]));
   const key = names.length === shortfalls.length ? { key: { kind: 'multipath', names } as const } : {};
-  return { problems: [{ what: problem, ...key }], next, ...(stuck === undefined ? { healingSystem: first.system } : {}) };
+  return { problems: [{ headline: problem, ...key }], advice, ...(stuck === undefined ? { healingSystem: first.system } : {}) };
 }

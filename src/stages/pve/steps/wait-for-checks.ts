@@ -71,10 +71,10 @@ export function waitForChecksToPass(
       timeoutMs = Math.min(sinceMs, longTimeoutMs) + blockerTimeoutMs;
     }
     wasSlow = isSlow;
-    const what = blocking.map((finding) => finding.what).join('; ');
-    const advice = [...new Set(blocking.map(({ next }) => next))].join('; ');
+    const headline = blocking.map((finding) => finding.headline).join('; ');
+    const advice = [...new Set(blocking.map(({ advice }) => advice))].join('; ');
     return {
-      waitingFor: `this problem to clear: ${what}`,
+      waitingFor: `this problem to clear: ${headline}`,
       advice,
       noticeKey: String(limitMs),
       timeoutMs,
@@ -82,9 +82,9 @@ export function waitForChecksToPass(
       afterMs: getPollIntervalMs(waitedMs - sinceMs, minPollIntervalMs, maxPollIntervalMs),
       onTimeout: () => {
         throw new PauseError('check.blocked', {
-          what,
-          seen: blocking.map(({ seen }) => seen).join('; '),
-          next: `${advice}; then: proxroll resume`,
+          headline,
+          evidence: blocking.map(({ evidence }) => evidence).join('; '),
+          advice: `${advice}; then: proxroll resume`,
           ...(blocking.some(({ id }) => id !== undefined) ? { acceptable: listAcceptableFindings(blocking) } : {}),
         });
       },
@@ -230,11 +230,11 @@ export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeM
       waitingFor: `this problem to clear: ${unread}`,
       onTimeout: () => {
         throw new PauseError('host.silent', {
-          what: getNodeOrThrow(cluster, node).host.answered
+          headline: getNodeOrThrow(cluster, node).host.answered
             ? `cannot continue with ${node} because some of its state could not be read`
             : `${node} is not responding`,
-          seen: unread,
-          next: `check ${node}, then: proxroll resume`,
+          evidence: unread,
+          advice: `check ${node}, then: proxroll resume`,
         });
       },
     };
@@ -301,16 +301,16 @@ function waitForHaToSettle(nodes: readonly string[], context: RunContext): Promi
     if (last !== undefined && files === last.files && clock.elapsed() - last.atMs < haRoundMs) return last.pending;
     const unsettled = await readUnsettledHaState(nodes, context);
     if (unsettled === undefined) return { value: undefined };
-    const { seen, next, isPermanent } = unsettled;
+    const { evidence, advice, isPermanent } = unsettled;
     progress = updateHaSettleProgress(unsettled, progress, clock.elapsed());
     const pending: PendingPoll<void> = {
-      waitingFor: `HA services to reach a stable state after a node was offline: ${seen}`,
-      advice: next,
+      waitingFor: `HA services to reach a stable state after a node was offline: ${evidence}`,
+      advice,
       timeoutMs: isPermanent ? 0 : progress.sinceMs - beganMs + limitMs,
       limitMs,
       onTimeout: () => {
-        const what = 'HA services have not reached a stable state since a node went offline';
-        throw new PauseError('maintenance.deadline', { what, seen, next });
+        const headline = 'HA services have not reached a stable state since a node went offline';
+        throw new PauseError('maintenance.deadline', { headline, evidence, advice });
       },
     };
     last = { files, atMs: clock.elapsed(), pending };
@@ -328,7 +328,7 @@ async function readUnsettledHaState(nodes: readonly string[], context: RunContex
     return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    const next = 'check the output of ha-manager status, then: proxroll resume';
-    return { seen: error.message, next, progress: [], isPermanent: false, services: Number.POSITIVE_INFINITY };
+    const advice = 'check the output of ha-manager status, then: proxroll resume';
+    return { evidence: error.message, advice, progress: [], isPermanent: false, services: Number.POSITIVE_INFINITY };
   }
 }

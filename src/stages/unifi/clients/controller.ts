@@ -196,8 +196,8 @@ export class UnifiController {
     return new WebServiceError('silent', what, '');
   }
 
-  #permanentError(what: string, next: string): WebServiceError {
-    return new WebServiceError('refused', what, next);
+  #permanentError(headline: string, advice: string): WebServiceError {
+    return new WebServiceError('refused', headline, advice);
   }
 }
 

@@ -33,14 +33,14 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
     const { id } = getUnifiControllerForStep(step, context);
     const { devices } = await assertDeviceRestartSafe(step, context);
     const device = devices.find(({ mac }) => mac === id.mac);
-    if (device === undefined) return { yes: false, seen: 'the controller does not list the device' };
+    if (device === undefined) return { yes: false, evidence: 'the controller does not list the device' };
     for (const { name, condition } of [device, ...devices])
-      if (condition.is === 'busy') return { yes: false, seen: `${name}: ${condition.what}` };
+      if (condition.is === 'busy') return { yes: false, evidence: `${name}: ${condition.what}` };
     if (id.isAway === true) return { yes: true };
-    if (device.condition.is !== 'up') return { yes: false, seen: device.condition.what };
+    if (device.condition.is !== 'up') return { yes: false, evidence: device.condition.what };
     const newestS = Math.max(...devices.map(({ seenAtS = 0 }) => seenAtS));
     const isFresh = newestS - (device.seenAtS ?? 0) <= 2 * device.everyS + clockSkewS;
-    return isFresh ? { yes: true } : { yes: false, seen: 'the device has not reported to its controller recently' };
+    return isFresh ? { yes: true } : { yes: false, evidence: 'the device has not reported to its controller recently' };
   },
   onTimeout: createPauseOnTimeoutHandler(
     'reboot.unsafe',
@@ -124,13 +124,13 @@ export const backUpUnifiControllerHandler: MachineStepHandler = {
   probe: async (step, _memo, context) =>
     getStepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
-      : { yes: false, seen: 'the controller has no backup from the last 24 hours', again: true },
-  onTimeout: ({ node, device }, seen) => ({
+      : { yes: false, evidence: 'the controller has no backup from the last 24 hours', again: true },
+  onTimeout: ({ node, device }, evidence) => ({
     code: 'reboot.refused',
     reason: {
-      what: `${node} was not restarted`,
-      seen: `${device?.controller ?? 'its controller'}: ${seen}`,
-      next: 'create a settings backup in the controller',
+      headline: `${node} was not restarted`,
+      evidence: `${device?.controller ?? 'its controller'}: ${evidence}`,
+      advice: 'create a settings backup in the controller',
     },
   }),
 };

@@ -23,9 +23,9 @@ export function getUnifiControllerForStep(
   const controller = device === undefined ? undefined : getUnifiControllerSession(device.controller, runtime);
   if (device !== undefined && controller !== undefined) return { controller, id: device };
   throw new PauseError('reboot.refused', {
-    what: `cannot log in to the controller of ${node}`,
-    seen: `the credentials for ${device?.controller ?? 'its controller'} cannot be read`,
-    next: 'proxroll config check',
+    headline: `cannot log in to the controller of ${node}`,
+    evidence: `the credentials for ${device?.controller ?? 'its controller'} cannot be read`,
+    advice: 'proxroll config check',
   });
 }
 
@@ -43,8 +43,8 @@ export async function pauseRunOnUnifiControllerError<T>({ node, device }: Machin
     return await request;
   } catch (error) {
     if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
-    const seen = `${device?.controller ?? 'its controller'}: ${error.message}`;
-    throw new PauseError('reboot.refused', { what: `${node} was not restarted`, seen, next: error.next });
+    const evidence = `${device?.controller ?? 'its controller'}: ${error.message}`;
+    throw new PauseError('reboot.refused', { headline: `${node} was not restarted`, evidence, advice: error.advice });
   }
 }
 

@@ -101,9 +101,9 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (hasRestarted(device, before)) return;
     if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
       throw new PauseError('plan.moved', {
-        what: `the firmware available for ${step.node} has changed since the plan was made`,
-        seen: `${device.newer ?? 'none'} instead of ${id.version}`,
-        next: 'start proxroll run again to make a new plan',
+        headline: `the firmware available for ${step.node} has changed since the plan was made`,
+        evidence: `${device.newer ?? 'none'} instead of ${id.version}`,
+        advice: 'start proxroll run again to make a new plan',
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
@@ -132,17 +132,21 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
         const hasSshLogin = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
         // A firmware update never falls back to SSH, because a device must not be interrupted while it writes its firmware.
         if (hasSshLogin && id.version === undefined && !tried.has(step.id))
-          return { yes: false, seen: `${id.controller} accepted the restart command, but the device ignored it; trying SSH`, again: true };
+          return {
+            yes: false,
+            evidence: `${id.controller} accepted the restart command, but the device ignored it; trying SSH`,
+            again: true,
+          };
         throw new PauseError('reboot.refused', {
-          what: `${step.node} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
-          seen: `${id.controller} accepted the command, but the device has not restarted`,
-          next: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatDevicePowerCycleHint(id.controller),
+          headline: `${step.node} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
+          evidence: `${id.controller} accepted the command, but the device has not restarted`,
+          advice: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatDevicePowerCycleHint(id.controller),
         });
       }
-      return { yes: false, seen: device.condition.is === 'up' ? 'the device has not restarted yet' : device.condition.what };
+      return { yes: false, evidence: device.condition.is === 'up' ? 'the device has not restarted yet' : device.condition.what };
     }
     const problem = findRecoveryProblem(first, before);
-    if (problem !== undefined) return { yes: false, seen: problem };
+    if (problem !== undefined) return { yes: false, evidence: problem };
     // The device must check in with the controller a second time before it counts as recovered, because it may have reconnected only
     // briefly.
     await waitForDuration(device.everyS * 1000, context);
@@ -151,13 +155,14 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
       return {
         yes: false,
-        seen: laterProblem ?? 'waiting for the device to check in with the controller a second time, to confirm that it stays connected',
+        evidence:
+          laterProblem ?? 'waiting for the device to check in with the controller a second time, to confirm that it stays connected',
       };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
-        what: `${step.node} restarted without installing the new firmware`,
-        seen: `it runs ${again.device.version ?? 'an unknown version'} instead of ${id.version}`,
-        next: `check the device's status in ${id.controller}`,
+        headline: `${step.node} restarted without installing the new firmware`,
+        evidence: `it runs ${again.device.version ?? 'an unknown version'} instead of ${id.version}`,
+        advice: `check the device's status in ${id.controller}`,
       });
     return { yes: true, ...(id.version === undefined ? {} : { detail: `with ${id.version}` }) };
   },
@@ -196,8 +201,8 @@ async function connectOverSsh(
   const host = getDeviceSshHost(step.device?.controller ?? '', device, runtime);
   const started = host === undefined ? unknownValue('the SSH credentials cannot be read') : await readDeviceBoot(host, runtime);
   if (host !== undefined && started.known) return { host, ...started.value };
-  const seen = `the device does not respond to ${step.device?.controller ?? 'its controller'}, and the SSH login failed: ${started.known ? '' : started.why}`;
-  throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'power-cycle the device' });
+  const evidence = `the device does not respond to ${step.device?.controller ?? 'its controller'}, and the SSH login failed: ${started.known ? '' : started.why}`;
+  throw new PauseError('reboot.refused', { headline: `${step.node} was not restarted`, evidence, advice: 'power-cycle the device' });
 }
 
 function hasRestarted({ startedAtS }: NetworkDevice, before: StateBeforeRestart): boolean {

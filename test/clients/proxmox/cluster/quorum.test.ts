@@ -88,7 +88,7 @@ test('a quorum device that is connected and seen by all members is trusted', () 
     kind: 'configured',
     votes: 2,
     trusted: true,
-    seen: 'QDevice state: Connected; QDevice status flags of each node: pve1 A,V,NMW, pve2 A,V,NMW, pve3 A,V,NMW',
+    evidence: 'QDevice state: Connected; QDevice status flags of each node: pve1 A,V,NMW, pve2 A,V,NMW, pve3 A,V,NMW',
   });
 });
 

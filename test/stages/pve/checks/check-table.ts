@@ -43,7 +43,7 @@ export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
       assert.ok(first !== undefined, 'it says nothing');
       assert.deepEqual(more, [], 'it says more than one thing');
       assert.equal(first.severity, severity);
-      const text = `${first.what} | ${first.seen} | ${first.next}`;
+      const text = `${first.headline} | ${first.evidence} | ${first.advice}`;
       for (const expectedText of texts) assert.match(text, expectedText);
       assert.deepEqual(refusedAdvice(first), [], 'its advice is refused by the configuration');
       return undefined;
@@ -51,8 +51,8 @@ export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
 }
 
 /** Returns the validation errors for the configuration lines that a finding suggests. */
-function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
-  const inlineSettings = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
+function refusedAdvice({ headline, advice, fixes = [] }: Finding): readonly string[] {
+  const inlineSettings = `${headline} ${advice}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
   return [...inlineSettings, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
     const loaded = parseConfigText(`${line}\n`, 'pasted');
     return 'problems' in loaded ? loaded.problems.map((problem) => problem.what) : [];

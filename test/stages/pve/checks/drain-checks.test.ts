@@ -6,7 +6,7 @@ import { runCheckForDrain } from '../../../../src/stages/pve/checks/drain-checks
 import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 
 const context = { willEvacuate: () => true } as unknown as PreflightContext;
-const finding = { subject: 'pve2', what: 'a problem', seen: 'evidence', next: 'a fix' };
+const finding = { subject: 'pve2', headline: 'a problem', evidence: 'evidence', advice: 'a fix' };
 
 function listChecksWithResult(severity: FindingSeverity | undefined): readonly string[] {
   const check = ({ willEvacuate }: PreflightContext) => ({ ...finding, severity: willEvacuate('pve2') ? 'blocker' : 'warning' }) as const;
@@ -34,6 +34,6 @@ test('does not turn a remark into a warning', () => {
 test('blocks the drain of a node that an ordinary run would not reboot', () => {
   assert.deepEqual(
     runCheckForDrain('guest-policy', () => ({ ...finding, severity: 'warning', leavesReboot: true }), context),
-    [{ ...finding, severity: 'blocker', what: 'pve2 cannot be drained' }],
+    [{ ...finding, severity: 'blocker', headline: 'pve2 cannot be drained' }],
   );
 });

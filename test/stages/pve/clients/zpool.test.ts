@@ -89,11 +89,11 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
     oldId,
     {
       condition: 'whole',
-      seen: '',
+      evidence: '',
       action: 'Export this pool on all systems on which it is imported. Then import it to correct the mismatch.',
     },
   ],
-  ['an old hostid hides no lost disk', { ...oldId, state: 'DEGRADED', rows: degraded }, { condition: 'sick', seen: 'sdb3 UNAVAIL' }],
+  ['an old hostid hides no lost disk', { ...oldId, state: 'DEGRADED', rows: degraded }, { condition: 'sick', evidence: 'sdb3 UNAVAIL' }],
   [
     'thousands of repaired errors mean that a disk is failing',
     {
@@ -102,12 +102,12 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
         "Determine if the device needs to be replaced, and clear the errors\n\tusing 'zpool clear' or replace the device with 'zpool replace'.",
       rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0  3.14K'],
     },
-    { condition: 'sick', seen: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)' },
+    { condition: 'sick', evidence: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)' },
   ],
   [
     'a repaired checksum error leaves the pool usable',
     { ...oldId, rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0     1  128K repaired'] },
-    { condition: 'repaired', seen: 'sdb3 ONLINE (0 read, 0 write and 1 checksum errors)' },
+    { condition: 'repaired', evidence: 'sdb3 ONLINE (0 read, 0 write and 1 checksum errors)' },
   ],
   [
     'a write error is not a repaired error',
@@ -127,7 +127,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       rows: mirror,
       errors: "2 data errors, use '-v' for a list",
     },
-    { condition: 'sick', seen: "2 data errors, use '-v' for a list" },
+    { condition: 'sick', evidence: "2 data errors, use '-v' for a list" },
   ],
   [
     'a pool that is suspended is sick, whatever its devices say',
@@ -150,7 +150,8 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
     },
     {
       condition: 'healing',
-      seen: 'resilver in progress since Sun Mar 1 03:51:40 2026 1.21T / 1.84T scanned at 1.02G/s 206G resilvered, 21.87% done, 01:12:33 to go',
+      evidence:
+        'resilver in progress since Sun Mar 1 03:51:40 2026 1.21T / 1.84T scanned at 1.02G/s 206G resilvered, 21.87% done, 01:12:33 to go',
     },
   ],
   [
@@ -181,7 +182,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       action: "Attach the missing device and online it using 'zpool online'.",
       rows: [...mirror, 'cache', '  nvme0n1p2 UNAVAIL      0     0     0  cannot open', 'spares', '  sdc       FAULTED   corrupted data'],
     },
-    { condition: 'whole', seen: 'nvme0n1p2 UNAVAIL, sdc FAULTED' },
+    { condition: 'whole', evidence: 'nvme0n1p2 UNAVAIL, sdc FAULTED' },
   ],
   [
     'but not without its log',
@@ -190,7 +191,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       action: "Attach the missing device and online it using 'zpool online'.",
       rows: [...mirror, 'logs', '  nvme0n1p1 UNAVAIL      0     0     0  cannot open'],
     },
-    { condition: 'sick', seen: 'nvme0n1p1 UNAVAIL' },
+    { condition: 'sick', evidence: 'nvme0n1p1 UNAVAIL' },
   ],
 ];
 for (const [obligation, poolStatus, expected] of cases)

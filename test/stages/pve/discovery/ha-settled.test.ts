@@ -4,8 +4,8 @@ import { updateHaSettleProgress, type UnsettledHaState } from '../../../../src/s
 
 const open = (services: number): UnsettledHaState => ({
   progress: [],
-  seen: 'still moving',
-  next: 'look at ha-manager status',
+  evidence: 'still moving',
+  advice: 'look at ha-manager status',
   isPermanent: false,
   services,
 });

@@ -8,7 +8,13 @@ import {
 } from '../../../../src/stages/pve/discovery/polling.ts';
 
 const waiting = [{ vmid: 101 }];
-const locked = { seen: 'still on pve1: vm 101, locked (backup)', waiting, operations: 0, waitsFor: 'anything' as const, files: 'counts' };
+const locked = {
+  evidence: 'still on pve1: vm 101, locked (backup)',
+  waiting,
+  operations: 0,
+  waitsFor: 'anything' as const,
+  files: 'counts',
+};
 const minuteMs = 60_000;
 
 test('polls a locked guest frequently at first, and then backs off', () => {
@@ -20,7 +26,7 @@ test('polls a locked guest frequently at first, and then backs off', () => {
 
 test('resets the backoff when the guests change, but not when only the wording does', () => {
   const first = recordGuestPoll(0, locked, initialGuestPollState);
-  assert.equal(recordGuestPoll(minuteMs, { ...locked, seen: 'vm 101 (migrate)' }, first).sinceMs, 0);
+  assert.equal(recordGuestPoll(minuteMs, { ...locked, evidence: 'vm 101 (migrate)' }, first).sinceMs, 0);
   assert.equal(recordGuestPoll(minuteMs, { ...locked, waiting: [] }, first).sinceMs, minuteMs);
 });
 

@@ -33,7 +33,7 @@ test('identifies a guest by its title if it has one, and by its name otherwise',
 });
 
 test('reports a lost guest only once', () => {
-  const reason = { what: 'it is down', seen: 'stopped', next: 'start it' };
+  const reason = { headline: 'it is down', evidence: 'stopped', advice: 'start it' };
   const situation = buildSituation({ attempts: { 102: { outcome: { kind: 'lost' } } } });
   assert.deepEqual(summariseActions(reportLostGuest(situation, 101, reason)), ['lost 101', 'request pause guest.lost']);
   assert.deepEqual(reportLostGuest(situation, 102, reason), []);
@@ -48,19 +48,19 @@ function merge(first: PauseError | undefined, second: PauseError): PauseError {
 test('merges the reasons for a pause, and says only once how to continue', () => {
   const lost = (vmid: number): PauseError =>
     new PauseError('guest.lost', {
-      what: `${vmid} is down`,
-      seen: 'no quorum',
-      next: (retry) => `start ${vmid}; then: ${retry}`,
+      headline: `${vmid} is down`,
+      evidence: 'no quorum',
+      advice: (retry) => `start ${vmid}; then: ${retry}`,
       remedy: `start ${vmid}`,
     });
-  const refused = new PauseError('drain.refused', { what: '100 is stuck', seen: 'locked', next: 'unlock 100' });
+  const refused = new PauseError('drain.refused', { headline: '100 is stuck', evidence: 'locked', advice: 'unlock 100' });
   assert.equal(merge(undefined, refused), refused);
   const { code, draft } = merge(merge(refused, lost(101)), lost(102));
   assert.equal(code, 'drain.refused');
   assert.deepEqual(toPauseReason(draft, 'proxroll drain pve1'), {
-    what: '100 is stuck; 101 is down; 102 is down',
-    seen: 'locked; no quorum; no quorum',
-    next: 'unlock 100; start 101; start 102; then: proxroll drain pve1',
+    headline: '100 is stuck; 101 is down; 102 is down',
+    evidence: 'locked; no quorum; no quorum',
+    advice: 'unlock 100; start 101; start 102; then: proxroll drain pve1',
   });
-  assert.equal(merge(lost(101), lost(102)).reason.seen, 'no quorum');
+  assert.equal(merge(lost(101), lost(102)).reason.evidence, 'no quorum');
 });

@@ -139,9 +139,9 @@ test('says how to start a lost guest', () => {
   const action = decide(noWayBack).at(-1);
   assert.ok(action?.kind === 'remember');
   assert.deepEqual(action.update.pause?.draft, {
-    what: 'vm 101 was stopped while moving back to its original node and now fails to start',
-    seen: 'pve1: oops',
-    next: 'start it manually on pve1, then: proxroll resume',
+    headline: 'vm 101 was stopped while moving back to its original node and now fails to start',
+    evidence: 'pve1: oops',
+    advice: 'start it manually on pve1, then: proxroll resume',
     remedy: 'start it manually on pve1',
   });
 });

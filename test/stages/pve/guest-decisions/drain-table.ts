@@ -22,7 +22,7 @@ import { buildSituation, minuteMs, wallNowMs, type PastEvent, type SituationInpu
 export const drainStep = { id: 'pve/pve1/drain', node: 'pve1', kind: 'drain' } as DrainStep;
 export const stopped = { status: knownValue({ kind: 'stopped' } as const) };
 export const underHa = { ha: { requested: 'started', crmState: 'started' } };
-export const earlierPause = new PauseError('drain.deadline', { what: 'too slow', seen: 'earlier', next: 'hurry' });
+export const earlierPause = new PauseError('drain.deadline', { headline: 'too slow', evidence: 'earlier', advice: 'hurry' });
 
 function identify(vmid: number): GuestIdentity {
   return vmid < 200 ? { vmid, kind: 'qemu', title: `vm ${vmid}` } : { vmid, kind: 'lxc', title: `ct ${vmid}` };
@@ -102,7 +102,7 @@ export function maintenanceOf(name: string): readonly PastEvent[] {
 }
 
 export function pausedAt(minutesAgo: number): readonly PastEvent[] {
-  return [[minutesAgo, { type: 'run.paused', code: 'asked', what: '', seen: '', next: '' }]];
+  return [[minutesAgo, { type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' }]];
 }
 
 export function stepPlanned(kind: 'drain' | 'maintenance-on'): readonly PastEvent[] {
@@ -198,11 +198,11 @@ function formatFields(fields: object): string {
 
 function summariseError(error: Error): string {
   if (!(error instanceof PauseError)) return `${error.name}: ${error.message}`;
-  return `${error.code}: ${error.reason.what} | ${error.reason.seen} | ${error.reason.next}`;
+  return `${error.code}: ${error.reason.headline} | ${error.reason.evidence} | ${error.reason.advice}`;
 }
 
 function summariseEvent(event: RunEvent): string {
-  if (event.type === 'warned') return `warn ${event.subject}: ${event.what} | ${event.next}`;
+  if (event.type === 'warned') return `warn ${event.subject}: ${event.headline} | ${event.advice}`;
   if (event.type === 'change.reverted') return `close ${event.change.kind}: ${event.detail}`;
   if (event.type === 'change.made' && 'vmid' in event.change) {
     const { kind, title, vmid: _vmid, guest: _guest, ...rest } = event.change;

@@ -125,9 +125,9 @@ const probes: readonly (readonly [title: string, given: Given, seen: string, und
     false,
   ],
 ];
-for (const [title, given, seen, underWay] of probes)
+for (const [title, given, evidence, underWay] of probes)
   test(`not drained: ${title}`, () =>
-    assert.deepEqual(assessEvacuation(drainStep, buildDrainSituation(given)), { yes: false, seen, again: true, underWay }));
+    assert.deepEqual(assessEvacuation(drainStep, buildDrainSituation(given)), { yes: false, evidence, again: true, underWay }));
 
 test('drained: only stopped guests remain', () =>
   assert.deepEqual(assessEvacuation(drainStep, buildDrainSituation({ guests: down })), { yes: true }));

@@ -107,21 +107,21 @@ const stays = (fields: string, vmid = 101): readonly string[] => [
   `guest.stays vmid=${vmid} on=${fields}`,
   'finished: stayed...',
 ];
-const lost = (seen: string, next = '...', vmid = 101): readonly string[] => [
+const lost = (seen: string, advice = '...', vmid = 101): readonly string[] => [
   `remember ${vmid} outcome={kind:lost}`,
-  `pause guest.lost: ${vmid < 200 ? 'vm' : 'ct'} ${vmid} is no longer running after the attempt to evacuate it from pve1 | ${seen} | ${next}`,
+  `pause guest.lost: ${vmid < 200 ? 'vm' : 'ct'} ${vmid} is no longer running after the attempt to evacuate it from pve1 | ${seen} | ${advice}`,
 ];
-const lostWithLog = (seen: string, next = '...', vmid = 101): readonly string[] => [
+const lostWithLog = (seen: string, advice = '...', vmid = 101): readonly string[] => [
   `once operation:${vmid}`,
   'save log: ...',
-  ...lost(seen, next, vmid),
+  ...lost(seen, advice, vmid),
 ];
 const resumedAt = (minutesAgo: number): readonly PastEvent[] => [
   [minutesAgo, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.4.0' }],
 ];
 const staleLock = 'removing the stale "migrate" lock that an interrupted migration left on pve1; no task is using the guest';
-const warned = (minutesAgo: number, subject: string, what: string): readonly PastEvent[] => [
-  [minutesAgo, { type: 'warned', subject, what, next: '' }],
+const warned = (minutesAgo: number, subject: string, headline: string): readonly PastEvent[] => [
+  [minutesAgo, { type: 'warned', subject, headline, advice: '' }],
 ];
 const locked = (since: NonNullable<Given['journal']>, ...tasks: readonly ReturnType<typeof task>[]): Given =>
   ended(live, absent, 'pve1', reports('running', 'migrate'), { since, facts: { tasks: () => tasks } });

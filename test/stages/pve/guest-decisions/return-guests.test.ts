@@ -562,8 +562,8 @@ test('journals where the HA guests are, also while a container has yet to start'
 test('passes on the advice for an HA service that has failed', () => {
   const { outcome } = playReturn({ ...returning, service: { state: 'error' } });
   assert.ok(outcome.kind === 'error' && outcome.error instanceof PauseError);
-  assert.equal(outcome.error.reason.seen, 'given up: vm:101 (error on pve2)');
-  assert.match(outcome.error.reason.next, /ha-manager set vm:101 --state disabled/);
+  assert.equal(outcome.error.reason.evidence, 'given up: vm:101 (error on pve2)');
+  assert.match(outcome.error.reason.advice, /ha-manager set vm:101 --state disabled/);
 });
 
 test('tells the gate which guests are about to start, and that the move is optional', () => {

@@ -164,14 +164,14 @@ testRows<World>(
   ],
   (world) => {
     const pause = findStartFailureOnPatchedNode(world.step ?? returnStep, situate(world));
-    return pause === undefined ? [] : [pause.code, pause.reason.what, pause.reason.seen, pause.reason.next];
+    return pause === undefined ? [] : [pause.code, pause.reason.headline, pause.reason.evidence, pause.reason.advice];
   },
 );
 
 const began = stepStarted(10, returnStep);
 const warned = (ago: number, subject: string, stays?: string): PastEvent => [
   ago,
-  { type: 'warned', subject, what: 'it remains', next: '', ...(stays === undefined ? {} : { stays }) },
+  { type: 'warned', subject, headline: 'it remains', advice: '', ...(stays === undefined ? {} : { stays }) },
 ];
 const notYet = 'not back yet: vm 101, again';
 
@@ -203,7 +203,7 @@ testRows<World>(
   ],
   (world) => {
     const result = assessReturn(returnStep, undefined, situate(world));
-    return [result.yes ? 'done' : `${result.seen}${'again' in result && result.again === true ? ', again' : ''}`];
+    return [result.yes ? 'done' : `${result.evidence}${'again' in result && result.again === true ? ', again' : ''}`];
   },
 );
 

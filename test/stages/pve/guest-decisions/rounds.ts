@@ -116,8 +116,8 @@ export function task(type: string, ago: number, vmid = 101, outcome = 'OK'): Tas
   return { upid: `UPID:${type}`, node: 'pve2', type, id: String(vmid), user: 'root@pam', startedAtS, running: false, outcome };
 }
 
-export function pause(what = 'an earlier problem'): PauseError {
-  return new PauseError('guest.lost', { what, seen: 'evidence', next: 'advice' });
+export function pause(headline = 'an earlier problem'): PauseError {
+  return new PauseError('guest.lost', { headline, evidence: 'evidence', advice: 'advice' });
 }
 
 /** pve1 runs release 8, and the other nodes run release 9. */
@@ -229,7 +229,7 @@ function formatField(key: string, value: unknown): string {
 }
 
 function summariseEvent(event: RunEvent): string {
-  if (event.type === 'warned') return `warn ${event.subject}: ${event.what} | ${event.next}`;
+  if (event.type === 'warned') return `warn ${event.subject}: ${event.headline} | ${event.advice}`;
   assert.ok((event.type === 'change.made' || event.type === 'change.reverted') && 'vmid' in event.change);
   const { kind, vmid, guest: guestKind, title, ...details } = event.change;
   assert.deepEqual({ vmid, kind: guestKind, title }, identify(vmid));
@@ -286,7 +286,7 @@ function summariseOutcome(outcome: RoundOutcome): string {
       return `${outcome.kind}: ${outcome.command} of ${outcome.guest.vmid}: ${outcome.job.cause}`;
     case 'error':
       assert.ok(outcome.error instanceof PauseError);
-      return `pause: ${outcome.error.reason.what}`;
+      return `pause: ${outcome.error.reason.headline}`;
     default:
       return outcome.kind;
   }

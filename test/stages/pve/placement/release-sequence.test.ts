@@ -23,7 +23,7 @@ const noReserve = { limits: { memory_reserve_percent: 0 } };
 
 function plan(cluster: ClusterState, keys: object = {}, drain?: UnfinishedDrain) {
   const { order, findings } = planReleaseSequence(cluster, config({ ...noReserve, ...keys }), 9, drain);
-  return { order, findings: findings.map(({ severity, check, what }) => `${severity} ${check}: ${what}`) };
+  return { order, findings: findings.map(({ severity, check, headline }) => `${severity} ${check}: ${headline}`) };
 }
 
 test('orders the nodes by guest memory, with the own node last', () => {
@@ -54,9 +54,9 @@ test('does not send the guests of an upgraded node that has not rebooted to rele
       check: 'guest-moves',
       severity: 'blocker',
       subject: 'pve1',
-      what: 'pve1 cannot be drained for its upgrade, because vm 101 cannot be migrated',
-      seen: 'vm 101 (pve2: it runs Proxmox VE 8, and guests cannot migrate there from release 9)',
-      next: 'fix the cause, or let proxroll shut the guest down while pve1 is upgraded (guests.by_vmid.101: shutdown)',
+      headline: 'pve1 cannot be drained for its upgrade, because vm 101 cannot be migrated',
+      evidence: 'vm 101 (pve2: it runs Proxmox VE 8, and guests cannot migrate there from release 9)',
+      advice: 'fix the cause, or let proxroll shut the guest down while pve1 is upgraded (guests.by_vmid.101: shutdown)',
       guests: ['vm 101'],
     },
   ]);
@@ -82,9 +82,10 @@ test('names the node, the guests and the missing memory if a later drain has no 
         check: 'memory',
         severity: 'blocker',
         subject: 'pve1',
-        what: 'pve1 cannot be drained for its upgrade, because the other nodes have no room for vm 101',
-        seen: '4 GiB more memory is needed',
-        next: 'stop or shrink guests on the other nodes, or let proxroll shut the guest down while pve1 is upgraded (guests.by_vmid.101: shutdown)',
+        headline: 'pve1 cannot be drained for its upgrade, because the other nodes have no room for vm 101',
+        evidence: '4 GiB more memory is needed',
+        advice:
+          'stop or shrink guests on the other nodes, or let proxroll shut the guest down while pve1 is upgraded (guests.by_vmid.101: shutdown)',
         guests: ['vm 101'],
       },
     ],

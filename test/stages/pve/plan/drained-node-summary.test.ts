@@ -16,9 +16,9 @@ test('says only that no guest runs on an empty node', () => {
   assert.deepEqual(
     describeDrainedNode('pve2', { guests: knownValue(guests) }, [{ kind: 'guest-moved', vmid: 101, to: 'pve1', ...onPve2 }]),
     {
-      what: 'pve2 is drained, and it is safe to work on it or power it off',
-      seen: 'no guest runs on pve2',
-      next: 'when your work is done: proxroll undrain pve2',
+      headline: 'pve2 is drained, and it is safe to work on it or power it off',
+      evidence: 'no guest runs on pve2',
+      advice: 'when your work is done: proxroll undrain pve2',
     },
   );
 });
@@ -41,7 +41,7 @@ test('names every guest that stays on the node or is down because of it', () => 
     { kind: 'ha-stopped', vmid: 103, requested: 'started', ...onPve2 },
     { kind: 'guest-stopped', vmid: 104, ...onPve2, home: 'pve3', onBehalfOf: 'pve2' },
   ];
-  assert.deepEqual(describeDrainedNode('pve2', { guests: knownValue(guests) }, changes).seen.split('; '), [
+  assert.deepEqual(describeDrainedNode('pve2', { guests: knownValue(guests) }, changes).evidence.split('; '), [
     'still running, as the policy "leave" allows: vm 101 (g)',
     'it is in HA maintenance',
     'Ceph noout is set',
@@ -55,13 +55,13 @@ test('names every guest that stays on the node or is down because of it', () => 
 test('does not call it safe to cut the power while a guest is running on the node', () => {
   const guests = knownValue([buildGuest(101, 'pve2', false)]);
   assert.equal(
-    describeDrainedNode('pve2', { guests }, [{ kind: 'guest-left', vmid: 101, ...onPve2 }]).what,
+    describeDrainedNode('pve2', { guests }, [{ kind: 'guest-left', vmid: 101, ...onPve2 }]).headline,
     'pve2 is drained, but guests are still running on it, so shut it down cleanly before you cut its power',
   );
 });
 
 test('warns about ProxLB only if it was stopped on the drained node', () => {
-  const describe = (node: string) => describeDrainedNode('pve2', { guests: knownValue([]) }, [{ kind: 'proxlb', node }]).seen;
+  const describe = (node: string) => describeDrainedNode('pve2', { guests: knownValue([]) }, [{ kind: 'proxlb', node }]).evidence;
   assert.equal(describe('pve1'), 'no guest runs on pve2');
   assert.equal(
     describe('pve2'),

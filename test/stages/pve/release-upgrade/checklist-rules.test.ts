@@ -66,7 +66,7 @@ for (const [level, text, verdict, phase = 'not-started'] of cases)
 
 test("drops a message only if proxroll's own check blocks for the same reason", () => {
   const message = { level: 'WARN', text: 'Less than 5 GB free space' } as const;
-  const own = { check: 'release-space', what: '', seen: '', next: '' } as const;
+  const own = { check: 'release-space', headline: '', evidence: '', advice: '' } as const;
   assert.equal(judge(message, 'drained', [{ ...own, severity: 'blocker' }]).length, 0);
   assert.equal(judge(message, 'drained', [{ ...own, severity: 'warning' }]).length, 1);
   assert.equal(judge(message, 'drained', [{ ...own, check: 'release-sysctl', severity: 'blocker' }]).length, 1);
@@ -74,6 +74,9 @@ test("drops a message only if proxroll's own check blocks for the same reason", 
 
 test('advises replacing systemd-boot only where proxmox-boot-tool manages it', () => {
   const message = { level: 'FAIL', text: 'systemd-boot meta-package installed.' } as const;
-  assert.match(judge(message, 'upgraded', [], { kind: 'managed', partitions: [] })[0]?.next ?? '', /^apt-get -y install systemd-boot-efi/);
-  assert.match(judge(message, 'upgraded')[0]?.next ?? '', /^unless you set up systemd-boot yourself/);
+  assert.match(
+    judge(message, 'upgraded', [], { kind: 'managed', partitions: [] })[0]?.advice ?? '',
+    /^apt-get -y install systemd-boot-efi/,
+  );
+  assert.match(judge(message, 'upgraded')[0]?.advice ?? '', /^unless you set up systemd-boot yourself/);
 });

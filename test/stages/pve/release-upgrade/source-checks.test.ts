@@ -16,7 +16,7 @@ function buildTrial(upgrade: Partial<PackageSet> = {}, legacyKeyUris: readonly s
   return knownValue({ failures: [], legacyKeyUris, upgrade: knownValue({ changes, removals: [], keptBack: [], ...upgrade }) });
 }
 
-const summarize = (problems: readonly ReleaseProblem[]) => problems.map(({ severity, seen }) => `${severity}: ${seen}`);
+const summarize = (problems: readonly ReleaseProblem[]) => problems.map(({ severity, evidence }) => `${severity}: ${evidence}`);
 
 const upgrades: readonly (readonly [title: string, Partial<PackageSet>, expected: readonly string[]])[] = [
   ['accepts an upgrade that replaces libraries', { removals: ['libnode108'] }, []],
@@ -41,7 +41,7 @@ for (const [title, upgrade, expected] of upgrades)
 test("blames Debian's kernel package if proxmox-ve would be removed", () => {
   const withDebianKernel = { ...node, installed: { ...installed, 'linux-image-amd64': '6.1' } };
   const [problem] = checkSimulatedUpgrade(withDebianKernel, buildTrial({ removals: ['proxmox-ve'] }), false);
-  assert.match(problem?.next ?? '', /apt-get remove linux-image-amd64$/);
+  assert.match(problem?.advice ?? '', /apt-get remove linux-image-amd64$/);
 });
 
 test('treats a failed simulation and a failed trial as unknown', () => {

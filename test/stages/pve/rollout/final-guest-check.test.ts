@@ -26,7 +26,7 @@ const guestMove = (from: string, to: string, end: GuestMove['end']): GuestMove =
 type History = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'temporaryChanges'>;
 const history = (differs: Partial<History> = {}): History => ({ plan, guests: [], warnings: [], temporaryChanges: [], ...differs });
 const on = (node: string, differs: Partial<GuestFacts> = {}): GuestFacts => guest(101, { node, ...differs });
-const warned = { atMs: 0, subject: title, what: 'stays on pve2: pve1: it is on hold', next: '', stays: 'pve1: it is on hold' };
+const warned = { atMs: 0, subject: title, headline: 'stays on pve2: pve1: it is on hold', advice: '', stays: 'pve1: it is on hold' };
 const managed = { ha: { requested: 'started', crmState: 'started' } };
 
 const cases: readonly (readonly [

@@ -18,14 +18,15 @@ import {
 } from '../../../../src/stages/pve/steps/recovery-checks.ts';
 import { guest as buildGuest, ha, quorum, node, service, pveServiceNames, storage } from '../../../builders.ts';
 
-const describeNode = (...args: Parameters<typeof listNodeRecoveryProblems>) => listNodeRecoveryProblems(...args).map(({ what }) => what);
+const describeNode = (...args: Parameters<typeof listNodeRecoveryProblems>) =>
+  listNodeRecoveryProblems(...args).map(({ headline }) => headline);
 const describeCluster = (
   name: string,
   baseline: NodeHealthBaseline,
   now: ClusterHealthReadings,
   pendingVmids: readonly number[],
   isStandalone: boolean,
-) => listClusterRecoveryProblems(name, baseline, now, pendingVmids, isStandalone, []).map(({ what }) => what);
+) => listClusterRecoveryProblems(name, baseline, now, pendingVmids, isStandalone, []).map(({ headline }) => headline);
 
 const before: NodeHealthBaseline = {
   bootId: 'before',
@@ -120,7 +121,7 @@ test('waits for a resilvering pool but not for a healthy one', () => {
     condition,
     status: '',
     action: '',
-    seen: 'seen',
+    evidence: 'seen',
   });
   const zfs = knownValue({ kind: 'unhealthy' as const, text: '', pools: [pool('rpool', 'whole'), pool('tank', 'healing')] });
   assert.deepEqual(describeNode('pve3', before, { ...inside, zfs }, false, false), ['pool tank of pve3 is being resilvered: seen']);
@@ -235,8 +236,8 @@ test('requires a known HA node, a live LRM and no failed HA service', () => {
 });
 
 test('identifies a degraded pool by its faulty devices, so that an acceptance does not cover a further one', () => {
-  const getNames = (seen: string) => {
-    const pool: ZfsPoolFacts = { name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', seen };
+  const getNames = (evidence: string) => {
+    const pool: ZfsPoolFacts = { name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', evidence };
     const zfs = knownValue({ kind: 'unhealthy' as const, text: '', pools: [pool] });
     return listNodeRecoveryProblems('pve3', before, { ...inside, zfs }, false, false)[0]?.key?.names;
   };

@@ -108,7 +108,7 @@ test('reports a missing site or a read-only account before sending any command',
     await session({ key: simulatedUnifiKey }, async (controller) => void (error = await refusal(assertUnifiSiteWritable(controller))), {
       special,
     });
-    return `${error?.message ?? ''}; ${error?.next ?? ''}`;
+    return `${error?.message ?? ''}; ${error?.advice ?? ''}`;
   };
   assert.match(await failureMessage({ ...spec, site: 'home' }), /no site named default; available sites: home; .*machines\.network\.site/);
   assert.match(await failureMessage({ ...spec, readOnly: true }), /has read-only access; give the account a role/);
@@ -120,7 +120,7 @@ test('refuses an untrusted or changed certificate before sending anything', asyn
     async (controller, { asked, origin }) => {
       const first = await refusal(fetchUnifiDevices(controller));
       assert.match(first.message, /^its certificate ([0-9A-F]{2}:){31}[0-9A-F]{2} is not trusted yet/);
-      assert.equal(first.next, 'proxroll trust network');
+      assert.equal(first.advice, 'proxroll trust network');
       await createMachineKeyStore(folder).trustCertificate(origin, 'AA:BB');
       assert.match((await refusal(fetchUnifiDevices(controller))).message, / differs from the trusted one, AA:BB;/);
       assert.equal(asked.size, 0);
@@ -166,15 +166,15 @@ const refusals: readonly (readonly [
     /^$/,
   ],
 ];
-for (const [what, login, options, kind, failureMessage, next] of refusals)
-  test(`identifies ${what}`, async () => {
+for (const [headline, login, options, kind, failureMessage, advice] of refusals)
+  test(`identifies ${headline}`, async () => {
     await session(
       login,
       async (controller) => {
         const error = await refusal(fetchUnifiDevices(controller));
         assert.equal(error.kind, kind);
         assert.match(error.message, failureMessage);
-        assert.match(error.next, next);
+        assert.match(error.advice, advice);
         for (const secret of Object.values(login))
           if (secret !== 'proxroll' && secret.length > 1) assert.ok(!error.message.includes(secret));
       },

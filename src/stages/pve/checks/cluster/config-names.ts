@@ -76,8 +76,8 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
 function checkHookSelections({ nodes, guests }: ClusterState, config: Config): readonly FindingWithoutCheckName[] {
   const names = nodes.map(({ name }) => name);
   return listHookReferences(config).flatMap(({ path, to }) => {
-    const describe = (missing: string, seen: string) =>
-      describeUnknownName(path.join('.'), formatConfigKeyWithLocation(config, path), missing, seen);
+    const describe = (missing: string, evidence: string) =>
+      describeUnknownName(path.join('.'), formatConfigKeyWithLocation(config, path), missing, evidence);
     if (typeof to === 'string') return names.includes(to) ? [] : [describe(`node ${to}`, `the nodes are ${formatList(names)}`)];
     return !guests.known || guests.value.some(({ vmid }) => vmid === to)
       ? []
@@ -107,18 +107,18 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): PreflightChe
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${formatConfigKeyWithLocation(config, ['limits', 'memory_reserve_percent'])} is too high: no node could accept even one guest`,
-    seen: `a reserve of ${reserve} % leaves ${formatBytes(maxCapacityBytes)} on the largest node, and the smallest guest needs ${formatBytes(smallest)}`,
-    next: 'lower limits.memory_reserve_percent in the config',
+    headline: `${formatConfigKeyWithLocation(config, ['limits', 'memory_reserve_percent'])} is too high: no node could accept even one guest`,
+    evidence: `a reserve of ${reserve} % leaves ${formatBytes(maxCapacityBytes)} on the largest node, and the smallest guest needs ${formatBytes(smallest)}`,
+    advice: 'lower limits.memory_reserve_percent in the config',
   };
 }
 
-function describeUnknownName(key: string, keyLabel: string, missing: string, seen: string): FindingWithoutCheckName {
+function describeUnknownName(key: string, keyLabel: string, missing: string, evidence: string): FindingWithoutCheckName {
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${keyLabel} names ${missing}, which does not exist`,
-    seen,
-    next: `correct or remove ${key}${key.startsWith('--') ? '' : ' in the config'}`,
+    headline: `${keyLabel} names ${missing}, which does not exist`,
+    evidence,
+    advice: `correct or remove ${key}${key.startsWith('--') ? '' : ' in the config'}`,
   };
 }

@@ -42,20 +42,26 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope, clust
       ...unreadable,
       ...unparsable,
       ...unsupported,
-      { severity: 'info', subject: 'cluster', what: 'the nodes run different versions of Proxmox VE', seen: versionList, next: '' },
+      {
+        severity: 'info',
+        subject: 'cluster',
+        headline: 'the nodes run different versions of Proxmox VE',
+        evidence: versionList,
+        advice: '',
+      },
     ];
   return [...unreadable, ...unparsable, ...unsupported];
 };
 
 function describeMixedReleases(versionList: string, isDrain: boolean): FindingWithoutCheckName {
-  const common = { subject: 'cluster', what: 'the nodes run different releases of Proxmox VE' };
+  const common = { subject: 'cluster', headline: 'the nodes run different releases of Proxmox VE' };
   return isDrain
-    ? { severity: 'info', ...common, seen: `${versionList}; guests migrate only to the same or a newer release`, next: '' }
+    ? { severity: 'info', ...common, evidence: `${versionList}; guests migrate only to the same or a newer release`, advice: '' }
     : {
         severity: 'blocker',
         ...common,
-        seen: versionList,
-        next: 'finish the upgrade first; for the remaining steps: proxroll check --release 9',
+        evidence: versionList,
+        advice: 'finish the upgrade first; for the remaining steps: proxroll check --release 9',
       };
 }
 
@@ -63,9 +69,9 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} runs Proxmox VE ${version}, which is too old`,
-    seen: `${minSupportedMajor} is the oldest supported major release`,
-    next: `upgrade ${node} to Proxmox VE ${minSupportedMajor} or newer`,
+    headline: `${node} runs Proxmox VE ${version}, which is too old`,
+    evidence: `${minSupportedMajor} is the oldest supported major release`,
+    advice: `upgrade ${node} to Proxmox VE ${minSupportedMajor} or newer`,
   };
 }
 
@@ -84,9 +90,9 @@ export const checkNodeClocksInSync: PreflightCheck = (context) => {
       : {
           severity: 'warning' as const,
           subject: 'cluster',
-          what: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
-          seen: 'timedatectl does not report NTPSynchronized=yes',
-          next: 'on each of these nodes: systemctl status chrony; chronyc tracking',
+          headline: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
+          evidence: 'timedatectl does not report NTPSynchronized=yes',
+          advice: 'on each of these nodes: systemctl status chrony; chronyc tracking',
         },
   ].flat();
 };
@@ -101,9 +107,9 @@ function checkClockOffset({ allHosts, config, cluster }: PreflightContext): Pref
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `the clocks of ${slowest.node} and ${fastest.node} are about ${formatDuration(roundToSeconds(fastest.ms - slowest.ms))} apart`,
-    seen: `${offsets.map(({ node, ms }) => `${node} ${ms >= 0 ? '+' : ''}${ms} ms`).join(', ')}; the limit is ${config.limits.clock_offset_ms} ms`,
-    next: `on ${slowest.node} and ${fastest.node}: check the time with chronyc tracking, and correct it with chronyc makestep`,
+    headline: `the clocks of ${slowest.node} and ${fastest.node} are about ${formatDuration(roundToSeconds(fastest.ms - slowest.ms))} apart`,
+    evidence: `${offsets.map(({ node, ms }) => `${node} ${ms >= 0 ? '+' : ''}${ms} ms`).join(', ')}; the limit is ${config.limits.clock_offset_ms} ms`,
+    advice: `on ${slowest.node} and ${fastest.node}: check the time with chronyc tracking, and correct it with chronyc makestep`,
   };
 }
 
@@ -145,17 +151,17 @@ function compareCorosyncConfigs(
     return {
       severity: 'blocker',
       subject: node,
-      what: `/etc/pve on ${node} differs from the copy on ${ownNode}`,
-      seen: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
-      next: `on ${node}: systemctl status pve-cluster corosync; journalctl -u pve-cluster`,
+      headline: `/etc/pve on ${node} differs from the copy on ${ownNode}`,
+      evidence: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
+      advice: `on ${node}: systemctl status pve-cluster corosync; journalctl -u pve-cluster`,
     };
   const expectedVersion = clusterFile?.version ?? version;
   if (expectedVersion === undefined || localFile?.version === expectedVersion) return [];
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} would not rejoin the cluster after its next boot`,
-    seen: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
-    next: `${diffCommand}; if ${clusterConfigPath} is correct: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
+    headline: `${node} would not rejoin the cluster after its next boot`,
+    evidence: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
+    advice: `${diffCommand}; if ${clusterConfigPath} is correct: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
   };
 }

@@ -39,14 +39,14 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
 function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
-  const next = 'on each node: systemctl status pve-ha-crm; one node must become the HA master';
+  const advice = 'on each node: systemctl status pve-ha-crm; one node must become the HA master';
   if (ha.master === undefined || ha.master === '')
     return {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'the HA manager has no master node, so HA guests cannot be moved',
-      seen: 'HA resources are configured, but no node is the HA master',
-      next,
+      headline: 'the HA manager has no master node, so HA guests cannot be moved',
+      evidence: 'HA resources are configured, but no node is the HA master',
+      advice,
     };
   if (ha.masterAgeS === undefined)
     return buildReadFailureFinding(
@@ -58,9 +58,9 @@ function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `the HA master ${ha.master} does not respond`,
-    seen: `the HA master last reported ${formatDuration(ha.masterAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
-    next: `on ${ha.master}: systemctl status pve-ha-crm`,
+    headline: `the HA master ${ha.master} does not respond`,
+    evidence: `the HA master last reported ${formatDuration(ha.masterAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
+    advice: `on ${ha.master}: systemctl status pve-ha-crm`,
   };
 }
 
@@ -74,8 +74,8 @@ function checkHaNode(
     return !hasActiveServices
       ? []
       : [buildReadFailureFinding(name, `the HA manager reports no status for ${name}`, 'ha-manager status does not list it')];
-  const toBlocker = (what: string, seen: string, next: string): readonly FindingWithoutCheckName[] => [
-    { severity: 'blocker', subject: name, what, seen, next },
+  const toBlocker = (headline: string, evidence: string, advice: string): readonly FindingWithoutCheckName[] => [
+    { severity: 'blocker', subject: name, headline, evidence, advice },
   ];
   if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
     if (context.ownedByRun.maintenance.includes(name)) return [];
@@ -139,9 +139,9 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   // `maintenanceNode` is the node that the service left for maintenance. The HA manager records it even if the service will not return.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
   if (service.requested === 'ignored') return [];
-  const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
-  const toBlocker = (what: string, next: string): readonly FindingWithoutCheckName[] => [
-    { severity: 'blocker', subject: sid, what, seen, next },
+  const evidence = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
+  const toBlocker = (headline: string, advice: string): readonly FindingWithoutCheckName[] => [
+    { severity: 'blocker', subject: sid, headline, evidence, advice },
   ];
   if (state === 'error')
     return toBlocker(
@@ -159,9 +159,9 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
     return {
       severity: 'unknown',
       subject: sid,
-      what: `${sid} is in an unrecognised HA state`,
-      seen: `the HA manager reports ${state}`,
-      next: 'wait until ha-manager status shows the service as started or stopped',
+      headline: `${sid} is in an unrecognised HA state`,
+      evidence: `the HA manager reports ${state}`,
+      advice: 'wait until ha-manager status shows the service as started or stopped',
     };
   // HA keeps a service on another node while the service's original node is in maintenance mode, and moves the service back as soon as that
   // mode ends.

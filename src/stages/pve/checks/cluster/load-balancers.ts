@@ -8,11 +8,13 @@ export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
 /** Since Proxmox VE 9.2, the HA manager can rebalance its guests at any time, even onto a node that has just rebooted. */
 function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingWithoutCheckName[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
-  const seen = `crs is ${crs} in datacenter.cfg`;
+  const evidence = `crs is ${crs} in datacenter.cfg`;
   const disableCommand = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
-  const toFinding = (severity: FindingWithoutCheckName['severity'], what: string, next: string): readonly FindingWithoutCheckName[] => [
-    { severity, subject: 'cluster', what, seen, next },
-  ];
+  const toFinding = (
+    severity: FindingWithoutCheckName['severity'],
+    headline: string,
+    advice: string,
+  ): readonly FindingWithoutCheckName[] => [{ severity, subject: 'cluster', headline, evidence, advice }];
   if (!config.deactivate_rebalance)
     return toFinding(
       'blocker',
@@ -32,22 +34,22 @@ const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { proxlb } }) => {
     if (!proxlb.known) return buildReadFailureFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
     if (!proxlb.value) return [];
-    const seen = 'proxlb.service is active';
+    const evidence = 'proxlb.service is active';
     if (!config.deactivate_proxlb)
       return {
         severity: 'blocker',
         subject: node,
-        what: `ProxLB is running on ${node} and would move guests during the run`,
-        seen,
-        next: 'set deactivate_proxlb: true to stop ProxLB during the run, or stop ProxLB manually',
+        headline: `ProxLB is running on ${node} and would move guests during the run`,
+        evidence,
+        advice: 'set deactivate_proxlb: true to stop ProxLB during the run, or stop ProxLB manually',
       };
     if (scope.when === 'before-node')
       return {
         severity: 'blocker',
         subject: node,
-        what: `ProxLB is running on ${node} again, although this run stopped it`,
-        seen,
-        next: `find out who started ProxLB, then on ${node}: systemctl stop proxlb.service`,
+        headline: `ProxLB is running on ${node} again, although this run stopped it`,
+        evidence,
+        advice: `find out who started ProxLB, then on ${node}: systemctl stop proxlb.service`,
       };
-    return { severity: 'info', subject: node, what: `ProxLB on ${node} will be stopped during the run`, seen, next: '' };
+    return { severity: 'info', subject: node, headline: `ProxLB on ${node} will be stopped during the run`, evidence, advice: '' };
   });

@@ -17,18 +17,18 @@ export function findLostDrainObstacle(drain: LostDrain, cluster: ClusterState, a
   const finding = listLostDrainFindings(drain).find(({ id }) => !acceptedIds.includes(id));
   if (unfinished !== undefined || finding === undefined) return unfinished;
   return {
-    what: `${finding.what}, so it stays drained`,
-    seen: `${describeLostJournal(drain)}; the node is up, and its packages are fully installed`,
-    next: `check its services, storages and network yourself, then: proxroll undrain ${drain.node} --accept ${finding.id}`,
+    headline: `${finding.headline}, so it stays drained`,
+    evidence: `${describeLostJournal(drain)}; the node is up, and its packages are fully installed`,
+    advice: `check its services, storages and network yourself, then: proxroll undrain ${drain.node} --accept ${finding.id}`,
   };
 }
 
 /** These are the checks of `undrain` that need no state from before the drain. */
 function findUnfinishedWork(name: string, cluster: ClusterState): PauseReason | undefined {
-  const refuse = (what: string, seen: string, fix: string): PauseReason => ({
-    what: `${what}, so it stays drained`,
-    seen,
-    next: `${fix}, then: proxroll undrain ${name}; to release it unverified: proxroll cancel`,
+  const refuse = (headline: string, evidence: string, fix: string): PauseReason => ({
+    headline: `${headline}, so it stays drained`,
+    evidence,
+    advice: `${fix}, then: proxroll undrain ${name}; to release it unverified: proxroll cancel`,
   });
   const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) return refuse(`${name} is no longer a member of the cluster`, '', 'join it to the cluster again');

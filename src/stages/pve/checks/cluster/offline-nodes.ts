@@ -22,29 +22,33 @@ function judgeNode({ name, host }: NodeFacts, { cluster: { membership, nodes }, 
 export function describeOfflineNode(node: NodeFacts, context: PreflightContext): FindingWithoutCheckName {
   const { name } = node;
   const verdict = judgeNode(node, context);
-  const offline = { subject: name, what: `${name} is offline`, seen: 'corosync on the local node does not list that node as a member' };
+  const offline = {
+    subject: name,
+    headline: `${name} is offline`,
+    evidence: 'corosync on the local node does not list that node as a member',
+  };
   if (verdict === 'tolerated')
-    return { ...offline, severity: 'warning', next: 'no action needed if it is meant to be off; it is listed in excluded_nodes' };
+    return { ...offline, severity: 'warning', advice: 'no action needed if it is meant to be off; it is listed in excluded_nodes' };
   const start = `start ${name} and wait until it is back`;
   const remove = `only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
-  const next = `${start}; ${remove}`;
+  const advice = `${start}; ${remove}`;
   if (verdict === 'votes-overridden')
     return {
       ...offline,
       severity: 'blocker',
-      seen: `${offline.seen}, and the expected votes have been lowered (pvecm expected), so quorum no longer guards against a split cluster`,
-      next,
+      evidence: `${offline.evidence}, and the expected votes have been lowered (pvecm expected), so quorum no longer guards against a split cluster`,
+      advice,
     };
   // A node that fails during a run was not switched off on purpose, so excluding it is only suggested at the start.
   if (verdict !== 'not-excluded' || context.scope.when !== 'start' || !keepsQuorumDuringReboots(context))
-    return { ...offline, severity: 'blocker', next };
+    return { ...offline, severity: 'blocker', advice };
   const offlineNames = context.cluster.nodes.filter(({ online }) => !online).map((other) => other.name);
   const fixes = [
     { how: start },
     { how: 'if it is meant to be off, continue without it', lines: [`excluded_nodes: [${offlineNames.join(', ')}]`] },
     { how: remove },
   ];
-  return { ...offline, severity: 'blocker', next: formatSuggestedFixes(fixes), fixes };
+  return { ...offline, severity: 'blocker', advice: formatSuggestedFixes(fixes), fixes };
 }
 
 function keepsQuorumDuringReboots({ cluster: { membership, nodes }, checkedNodes }: PreflightContext): boolean {

@@ -26,16 +26,16 @@ function checkService(node: string, service: ProxpatchFacts['service']): Preflig
     ? {
         severity: 'blocker',
         subject: node,
-        what: `ProxPatch is running on ${node} and could reboot a second node during the run`,
-        seen: 'proxpatch.service is active',
-        next: `make sure that it is not patching right now (journalctl -u proxpatch), then ${command}`,
+        headline: `ProxPatch is running on ${node} and could reboot a second node during the run`,
+        evidence: 'proxpatch.service is active',
+        advice: `make sure that it is not patching right now (journalctl -u proxpatch), then ${command}`,
       }
     : {
         severity: 'blocker',
         subject: node,
-        what: `ProxPatch would start patching as soon as ${node} reboots`,
-        seen: 'proxpatch.service is stopped but enabled',
-        next: command,
+        headline: `ProxPatch would start patching as soon as ${node} reboots`,
+        evidence: 'proxpatch.service is stopped but enabled',
+        advice: command,
       };
 }
 
@@ -51,9 +51,9 @@ function checkUnreachableNodes({ cluster, allHosts, checkedNodes }: PreflightCon
     .map(({ name }) => ({
       severity: 'unknown',
       subject: name,
-      what: `cannot tell whether ProxPatch is running on ${name}`,
-      seen: `${name} cannot be reached over SSH, and ProxPatch or its configuration is present on ${formatList(withProxpatch)}`,
-      next: `restore SSH access to ${name}; or, if ProxPatch does not run there, remove its package and configuration from ${formatList(withProxpatch)}`,
+      headline: `cannot tell whether ProxPatch is running on ${name}`,
+      evidence: `${name} cannot be reached over SSH, and ProxPatch or its configuration is present on ${formatList(withProxpatch)}`,
+      advice: `restore SSH access to ${name}; or, if ProxPatch does not run there, remove its package and configuration from ${formatList(withProxpatch)}`,
     }));
 }
 
@@ -62,9 +62,9 @@ function describeSettings(node: string, file: QueryResult<ProxpatchConfig>, cont
     return {
       severity: 'info',
       subject: node,
-      what: `the ProxPatch configuration on ${node} could not be read, so its settings were not compared`,
-      seen: file.why,
-      next: 'compare the settings yourself, as described in docs/first-run.md, then remove the file',
+      headline: `the ProxPatch configuration on ${node} could not be read, so its settings were not compared`,
+      evidence: file.why,
+      advice: 'compare the settings yourself, as described in docs/first-run.md, then remove the file',
     };
   const { path } = file.value;
   const lines = listMissingSettings(file.value, context);
@@ -77,9 +77,9 @@ function describeSettings(node: string, file: QueryResult<ProxpatchConfig>, cont
   return {
     severity: 'info',
     subject: node,
-    what: `the ProxPatch configuration on ${node} has settings that proxroll does not use yet`,
-    seen: `${path} exists${lines.has('never_migrate_to') ? '; in ProxPatch, an excluded node also receives no guests' : ''}`,
-    next: formatSuggestedFixes(fixes),
+    headline: `the ProxPatch configuration on ${node} has settings that proxroll does not use yet`,
+    evidence: `${path} exists${lines.has('never_migrate_to') ? '; in ProxPatch, an excluded node also receives no guests' : ''}`,
+    advice: formatSuggestedFixes(fixes),
     fixes,
   };
 }

@@ -26,18 +26,18 @@ export const checkQuorum: PreflightCheck = (context) => {
     return {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'the cluster has no quorum',
-      seen: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
-      next: 'bring the missing nodes or the quorum device back; pvecm status lists the members',
+      headline: 'the cluster has no quorum',
+      evidence: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
+      advice: 'bring the missing nodes or the quorum device back; pvecm status lists the members',
     };
-  if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return describeUnreliableQdevice(quorum.qdevice.seen);
+  if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return describeUnreliableQdevice(quorum.qdevice.evidence);
   // Rebooting the only node of a cluster cannot make any other node lose quorum.
   if (context.cluster.nodes.length === 1) return [];
   const losses = context.checkedNodes.flatMap((node) => checkQuorumWithoutNode(node.name, quorum, context));
   return [losses, checkQuorumMargin(quorum, context)].flat();
 };
 
-function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: PreflightContext): FindingWithoutCheckName {
+function describeIsolatedNode(evidence: string, { cluster: { ownNode }, allHosts }: PreflightContext): FindingWithoutCheckName {
   const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
   // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
   const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
@@ -45,19 +45,20 @@ function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: 
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${ownNode} is configured as a cluster member, but has not joined the cluster`,
-    seen,
-    next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster first${removalHint}`,
+    headline: `${ownNode} is configured as a cluster member, but has not joined the cluster`,
+    evidence,
+    advice: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster first${removalHint}`,
   };
 }
 
-function describeUnreliableQdevice(seen: string): FindingWithoutCheckName {
+function describeUnreliableQdevice(evidence: string): FindingWithoutCheckName {
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: 'the quorum device is not voting reliably',
-    seen,
-    next: 'make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each), or remove the device with: pvecm qdevice remove',
+    headline: 'the quorum device is not voting reliably',
+    evidence,
+    advice:
+      'make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each), or remove the device with: pvecm qdevice remove',
   };
 }
 
@@ -80,39 +81,45 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
     return {
       severity: getSeverityOfDrainProblem(node, context),
       subject: node,
-      what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
-      seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
-      next: `allow that guest to migrate (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
+      headline: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
+      evidence: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
+      advice: `allow that guest to migrate (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
     };
-  const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
-  const what = `the cluster would lose quorum while ${node} is down`;
+  const evidence = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
+  const headline = `the cluster would lose quorum while ${node} is down`;
   const severity = getSeverityOfDrainProblem(node, context);
   // In a two-node cluster whose other node is switched off, the rebooted node would wait for its peer and never regain quorum.
   if (!verdict.pair || cluster.nodes.some(({ online }) => !online))
-    return { severity, subject: node, what, seen, next: `bring all nodes and any quorum device back online before ${node} reboots` };
+    return {
+      severity,
+      subject: node,
+      headline,
+      evidence,
+      advice: `bring all nodes and any quorum device back online before ${node} reboots`,
+    };
   const consequence = 'without quorum, /etc/pve is read-only and no guest can be started or changed';
-  if (!cluster.ha.known) return buildReadFailureFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
+  if (!cluster.ha.known) return buildReadFailureFinding(node, `${headline}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
     return {
       severity,
       subject: node,
-      what: `${what}, and the HA manager would fence the other node`,
-      seen: `${seen}; HA is in use`,
-      next: 'add a quorum device (pvecm qdevice setup); or temporarily remove the HA resources and set accept_quorum_loss',
+      headline: `${headline}, and the HA manager would fence the other node`,
+      evidence: `${evidence}; HA is in use`,
+      advice: 'add a quorum device (pvecm qdevice setup); or temporarily remove the HA resources and set accept_quorum_loss',
     };
   if (config.accept_quorum_loss)
     return {
       severity: 'warning',
       subject: node,
-      what: `${what}, as accept_quorum_loss allows`,
-      seen: `${seen}; ${consequence}`,
-      next: 'no action needed; adding a quorum device would keep the cluster quorate during reboots',
+      headline: `${headline}, as accept_quorum_loss allows`,
+      evidence: `${evidence}; ${consequence}`,
+      advice: 'no action needed; adding a quorum device would keep the cluster quorate during reboots',
     };
   const fixes = [
     { how: 'add a quorum device (pvecm qdevice setup)' },
     buildSettingFix(config, 'accept it', ['accept_quorum_loss'], 'true'),
   ];
-  return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatSuggestedFixes(fixes), fixes };
+  return { severity, subject: node, headline, evidence: `${evidence}; ${consequence}`, advice: formatSuggestedFixes(fixes), fixes };
 }
 
 /**
@@ -128,9 +135,9 @@ function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: Prefl
   return {
     severity: 'info',
     subject: 'cluster',
-    what: `while ${withoutMargin.length === 1 ? '' : 'one of '}${formatList(withoutMargin.map((node) => node.name))} reboots, the cluster would lose quorum if another node failed`,
-    seen: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
-    next: '',
+    headline: `while ${withoutMargin.length === 1 ? '' : 'one of '}${formatList(withoutMargin.map((node) => node.name))} reboots, the cluster would lose quorum if another node failed`,
+    evidence: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
+    advice: '',
   };
 }
 
@@ -152,7 +159,7 @@ export type QuorumVerdict =
   /** The cluster has no quorum now, so no node may go down. */
   | { readonly kind: 'not-quorate' }
   /** A quorum device is configured, but its vote is unreliable. */
-  | { readonly kind: 'qdevice-untrusted'; readonly seen: string }
+  | { readonly kind: 'qdevice-untrusted'; readonly evidence: string }
   /**
    * Quorum would be lost. `pair` is true for a two-node cluster without a tie-breaker, which is the only case in which the administrator
    * may accept that loss.
@@ -174,7 +181,8 @@ export function assessQuorumWithoutNode(
   device: 'stays' | 'goes' = 'stays',
 ): QuorumVerdict {
   if (!quorum.quorate) return { kind: 'not-quorate' };
-  if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return { kind: 'qdevice-untrusted', seen: quorum.qdevice.seen };
+  if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted)
+    return { kind: 'qdevice-untrusted', evidence: quorum.qdevice.evidence };
   const lostVotes =
     sumVotes(nodes.filter((node) => node.online && node.name === leaving)) + (device === 'goes' ? countQdeviceVotes(quorum) : 0);
   const votesLeft = countCurrentVotes(quorum, nodes) - lostVotes;

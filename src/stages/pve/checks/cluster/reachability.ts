@@ -15,43 +15,49 @@ export const checkSshAccess: PreflightCheck = ({ cluster, config, checkedNodes }
 function describeUnreachableNode(node: NodeFacts, isRequired: boolean, config: Config): PreflightCheckFindings {
   if (node.host.answered) return [];
   const { code, why } = node.host;
-  const { what, next, refused } = explainSshFailure(code, node, config);
+  const { headline, advice, refused } = explainSshFailure(code, node, config);
   if (!isRequired)
-    return { severity: 'warning', subject: node.name, what: `${what}; it will not be patched or receive guests`, seen: why, next };
-  return { severity: refused ? 'blocker' : 'unknown', subject: node.name, what, seen: why, next };
+    return {
+      severity: 'warning',
+      subject: node.name,
+      headline: `${headline}; it will not be patched or receive guests`,
+      evidence: why,
+      advice,
+    };
+  return { severity: refused ? 'blocker' : 'unknown', subject: node.name, headline, evidence: why, advice };
 }
 
 function explainSshFailure(
   code: HostFailureCode,
   { name, address }: NodeFacts,
   config: Config,
-): { readonly what: string; readonly next: string; readonly refused: boolean } {
+): { readonly headline: string; readonly advice: string; readonly refused: boolean } {
   const target = address ?? name;
   const { ssh_user: user } = config;
   const port = getNodeSshPort(config, name);
   switch (code) {
     case 'unreachable':
       return {
-        what: `${name} cannot be reached over ssh`,
-        next: `check that sshd is running on ${name} and that port ${port} of ${target} is not blocked; if sshd uses another port, set ssh_port or ssh_port_by_node.${name}`,
+        headline: `${name} cannot be reached over ssh`,
+        advice: `check that sshd is running on ${name} and that port ${port} of ${target} is not blocked; if sshd uses another port, set ssh_port or ssh_port_by_node.${name}`,
         refused: false,
       };
     case 'host-key':
       return {
-        what: `${name} presents an SSH host key that the cluster does not know`,
-        next: `make sure that ${target} really is ${name}; if so, run on ${name}: pvecm updatecerts`,
+        headline: `${name} presents an SSH host key that the cluster does not know`,
+        advice: `make sure that ${target} really is ${name}; if so, run on ${name}: pvecm updatecerts`,
         refused: true,
       };
     case 'login':
       return {
-        what: `${name} refuses the SSH login for ${user}`,
-        next: `make sure that this command works on the local node: ssh ${port === 22 ? '' : `-p ${port} `}-o HostKeyAlias=${name} ${user}@${target} true`,
+        headline: `${name} refuses the SSH login for ${user}`,
+        advice: `make sure that this command works on the local node: ssh ${port === 22 ? '' : `-p ${port} `}-o HostKeyAlias=${name} ${user}@${target} true`,
         refused: true,
       };
     case 'no-answer':
       return {
-        what: `${name} stopped answering over ssh`,
-        next: `check the console of ${name}; common causes are a hung storage or a full disk`,
+        headline: `${name} stopped answering over ssh`,
+        advice: `check the console of ${name}; common causes are a hung storage or a full disk`,
         refused: false,
       };
     default:

@@ -19,23 +19,27 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
     return {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'this run has lost the cluster lock',
-      seen: `run ${scope.run} is in progress, but no run holds the lock, so a second run could start`,
-      next: 'check whether another proxroll process took the lock; then: proxroll resume',
+      headline: 'this run has lost the cluster lock',
+      evidence: `run ${scope.run} is in progress, but no run holds the lock, so a second run could start`,
+      advice: 'check whether another proxroll process took the lock; then: proxroll resume',
     };
   }
   const { node, run, sinceMs, manualNode } = lock.value;
   if (run === ownedByRun.run) return [];
-  const what =
+  const headline =
     manualNode === undefined
       ? `another run is in progress on ${node}`
       : `${manualNode} is in manual maintenance, begun with proxroll drain on ${node}`;
-  const seen = `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`;
-  const blocker = { severity: 'blocker', subject: 'cluster', what, seen } as const;
+  const evidence = `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`;
+  const blocker = { severity: 'blocker', subject: 'cluster', headline, evidence } as const;
   if (node === cluster.ownNode) {
     const drain = findForeignDrainLock(lock.value, ownedByRun.run);
     if (drain !== undefined)
-      return { ...blocker, seen: `${seen}, but ${node} has no journal to continue it from`, next: formatLostDrainAdvice(drain.manualNode) };
+      return {
+        ...blocker,
+        evidence: `${evidence}, but ${node} has no journal to continue it from`,
+        advice: formatLostDrainAdvice(drain.manualNode),
+      };
     // Only one run at a time can lock this node's state directory, and this run holds that lock. Any other cluster lock that names this
     // node must therefore be a stale lock from a process that has ended.
     if (scope.when === 'start' && ownedByRun.run !== undefined) return [];
@@ -46,7 +50,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
       : `when the work is done, run proxroll undrain ${manualNode} on ${node}`;
   return {
     ...blocker,
-    next: `${wait}, or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
+    advice: `${wait}, or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
   };
 };
 
@@ -59,9 +63,9 @@ export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun
     return {
       severity: 'blocker',
       subject: node,
-      what: `another run has left systemd units on ${node}, and their jobs may still be running`,
-      seen: formatList(leftoverUnits),
-      next: `check whether these units are still running on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
+      headline: `another run has left systemd units on ${node}, and their jobs may still be running`,
+      evidence: formatList(leftoverUnits),
+      advice: `check whether these units are still running on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
     };
   });
 
@@ -79,9 +83,9 @@ export const checkNodeHoldFiles: PreflightCheck = ({ allHosts, config, scope }) 
     return {
       severity: 'warning',
       subject: node,
-      what: `${node} is on hold: it will not be patched or receive guests`,
-      seen: describeHoldFile(hold.value),
-      next: formatReleaseHoldHint(node, hold.value.path),
+      headline: `${node} is on hold: it will not be patched or receive guests`,
+      evidence: describeHoldFile(hold.value),
+      advice: formatReleaseHoldHint(node, hold.value.path),
     };
   });
 
@@ -91,9 +95,9 @@ export function buildClusterHoldFinding(hold: ClusterHold): Finding {
     check: 'hold',
     severity: 'warning',
     subject: 'cluster',
-    what: 'the cluster is on hold: scheduled runs will not start',
-    seen: describeHoldFile(hold),
-    next: formatReleaseHoldHint(undefined, hold.path),
+    headline: 'the cluster is on hold: scheduled runs will not start',
+    evidence: describeHoldFile(hold),
+    advice: formatReleaseHoldHint(undefined, hold.path),
   };
 }
 

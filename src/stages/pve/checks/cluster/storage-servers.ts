@@ -45,22 +45,23 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
   const describe = (guests: readonly GuestFacts[], severity: FindingWithoutCheckName['severity'], fate: string) => ({
     severity,
     subject: node,
-    what: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${during}`,
-    seen: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
+    headline: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${during}`,
+    evidence: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
   });
   const [stalled, accepted] = [withFate('stalled'), withFate('accepted')];
   // Guests on the rebooting node itself are left out here, because the plan already lists them as being stopped.
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
   const findings: readonly (FindingWithoutCheckName | false)[] = [
-    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatSuggestedFixes(fixes), fixes },
+    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), advice: formatSuggestedFixes(fixes), fixes },
     accepted.length > 0 && {
       ...describe(accepted, 'warning', 'will hang'),
-      next: 'the leave policy of these guests lets them hang; give them the shutdown policy to have them stopped first and started again afterwards',
+      advice:
+        'the leave policy of these guests lets them hang; give them the shutdown policy to have them stopped first and started again afterwards',
     },
     stopped.length > 0 && {
       ...describe(stopped, 'warning', 'will be shut down'),
-      next: 'no action needed; the guests are started again when the storage is back',
+      advice: 'no action needed; the guests are started again when the storage is back',
     },
   ];
   return findings.filter((finding) => finding !== false);
@@ -102,6 +103,6 @@ export function addStorageConsumerWarnings(findings: readonly Finding[], cluster
         ? []
         : [`${title} serves the disks of ${formatShortList(consumers.map(formatGuestTitle))}, which cannot run while it is down`];
     });
-    return warnings.length === 0 ? finding : { ...finding, seen: [finding.seen, ...warnings].join('; ') };
+    return warnings.length === 0 ? finding : { ...finding, evidence: [finding.evidence, ...warnings].join('; ') };
   });
 }

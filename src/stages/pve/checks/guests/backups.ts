@@ -50,10 +50,10 @@ function checkNodeBackups(
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
     ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
-      return { ...finding, next: 'wait until the backup has finished', passes: true };
+      return { ...finding, advice: 'wait until the backup has finished', passes: true };
     }),
     ...describeUnknownBackups(unknown, node, isPatched).map((finding) => {
-      return { ...finding, next: `make that storage available, or make a new backup ${formatBackupCommands(unknown, cluster)}` };
+      return { ...finding, advice: `make that storage available, or make a new backup ${formatBackupCommands(unknown, cluster)}` };
     }),
   ];
 }
@@ -63,7 +63,7 @@ function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context:
   const missing = filterByKind('missing', withoutBackup);
   const hasNoLogs = nodes.every(({ host }) => host.answered && host.facts.backups?.known === true && host.facts.backups.value.length === 0);
   if (hasNoLogs && missing.length > 0)
-    return [{ severity: 'info', subject: 'cluster', what: 'Proxmox VE has never backed up any guest', seen: '', next: '' }];
+    return [{ severity: 'info', subject: 'cluster', headline: 'Proxmox VE has never backed up any guest', evidence: '', advice: '' }];
   // Unreachable nodes are reported by another check.
   const unknown = nodes.every(({ host }) => host.answered) ? filterByKind('unknown', withoutBackup) : [];
   return [...describeMissingBackups(missing, 'cluster', 'warning', context), ...describeUnknownBackups(unknown, 'cluster', false)];
@@ -90,9 +90,9 @@ function describeMissingBackups(
     {
       severity,
       subject,
-      what: `${subjectPhrase} no backup from the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
-      seen: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
-      next: formatBackupCommands(withoutBackup, cluster),
+      headline: `${subjectPhrase} no backup from the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
+      evidence: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
+      advice: formatBackupCommands(withoutBackup, cluster),
       ...(titles.length === 1 ? {} : { guests: titles }),
       ...(severity === 'blocker' ? { key: { kind: 'backup', names: withoutBackup.map(({ guest }) => `${guest.vmid}`) } } : {}),
     },

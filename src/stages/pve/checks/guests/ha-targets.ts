@@ -23,9 +23,9 @@ export function checkForbiddenHaTargets(guests: readonly GuestFacts[], node: str
   return {
     severity: getSeverityOfDrainProblem(node, context),
     subject: node,
-    what: `the HA manager may send ${formatTruncatedList(titles)} from ${node} to ${targets.join(' or ')}, which never_migrate_to forbids`,
-    seen: 'the HA manager picks the target itself, and follows only its own rules',
-    next: formatSuggestedFixes(fixes),
+    headline: `the HA manager may send ${formatTruncatedList(titles)} from ${node} to ${targets.join(' or ')}, which never_migrate_to forbids`,
+    evidence: 'the HA manager picks the target itself, and follows only its own rules',
+    advice: formatSuggestedFixes(fixes),
     fixes,
     guests: titles,
   };

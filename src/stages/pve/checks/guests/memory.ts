@@ -43,8 +43,8 @@ type FailedMovePlan = Exclude<MigrationPlanSummary, { kind: 'planned' }>;
 
 function addFixes(finding: FindingWithoutCheckName, settings: readonly SuggestedFix[]): FindingWithoutCheckName {
   if (settings.length === 0 || finding.severity !== 'blocker') return finding;
-  const fixes = [{ how: finding.next }, ...settings];
-  return { ...finding, next: formatSuggestedFixes(fixes), fixes };
+  const fixes = [{ how: finding.advice }, ...settings];
+  return { ...finding, advice: formatSuggestedFixes(fixes), fixes };
 }
 
 /** Builds the finding for a migration plan that failed for a reason other than the total free memory of the other nodes. */
@@ -65,27 +65,27 @@ function describeFailedPlan(
     return {
       severity: getSeverityOfDrainProblem(node, context),
       subject: node,
-      what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
-      seen: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
-      next: `fix the problem on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
+      headline: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
+      evidence: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
+      advice: `fix the problem on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
     };
   if (sentTo !== undefined)
     return {
       severity: getSeverityOfDrainProblem(node, context),
       subject: node,
-      what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
-      seen: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
-      next: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
+      headline: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
+      evidence: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
+      advice: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
     };
   return {
     severity: getSeverityOfDrainProblem(node, context),
     subject: node,
-    what:
+    headline:
       kind === 'impossible'
         ? `${node} cannot be drained: the other nodes have too little memory`
         : `could not find a target node with enough memory for every guest on ${node}`,
-    seen: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
-    next: `free ${formatBytes(missingBytes)} of memory on the other nodes, or give guests on ${node} the shutdown policy`,
+    evidence: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
+    advice: `free ${formatBytes(missingBytes)} of memory on the other nodes, or give guests on ${node} the shutdown policy`,
   };
 }
 
@@ -119,11 +119,11 @@ function describeMemoryShortage(
   return {
     severity: getSeverityOfDrainProblem(node, context),
     subject: node,
-    what: `the guests of ${node} do not fit into the memory of the other nodes`,
-    seen:
+    headline: `the guests of ${node} do not fit into the memory of the other nodes`,
+    evidence:
       `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; cannot place ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
       `${smallestShortage === undefined ? '' : `: ${smallestShortage.node} needs ${formatBytes(smallestShortage.bytes)} more`}`,
-    next: `stop or shrink guests, or give some guests on ${node} the shutdown policy`,
+    advice: `stop or shrink guests, or give some guests on ${node} the shutdown policy`,
   };
 }
 

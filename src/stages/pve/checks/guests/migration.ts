@@ -69,7 +69,7 @@ type SharedCause = 'have local disks' | 'use host devices' | 'are on a newer rel
 
 interface UnmovableGuest {
   readonly guest: GuestFacts;
-  readonly seen: string;
+  readonly evidence: string;
   readonly cause?: SharedCause;
   /** A fix that the administrator can apply instead of changing the guest's policy. It is absent if only a policy change helps. */
   readonly manualFix?: string;
@@ -90,20 +90,25 @@ function describeUnmovableGuests(
     else group.push(stuck);
   }
   return [...groups.values()].map((group) => {
-    const [{ guest, cause, seen }] = group;
+    const [{ guest, cause, evidence }] = group;
     const guests = group.map((stuck) => stuck.guest);
     const titles = guests.map(formatGuestTitle);
     const common = { severity: getSeverityOfDrainProblem(guest.node, context), ...buildFixes(group[0], guests, context) };
     if (titles.length === 1)
-      return { ...common, subject: formatGuestTitle(guest), what: `${formatGuestTitle(guest)} cannot be migrated off ${guest.node}`, seen };
+      return {
+        ...common,
+        subject: formatGuestTitle(guest),
+        headline: `${formatGuestTitle(guest)} cannot be migrated off ${guest.node}`,
+        evidence,
+      };
     return {
       ...common,
       subject: guests.every(({ node }) => node === guest.node) ? guest.node : 'cluster',
-      what: `${titles.length} guests ${cause ?? ''} and cannot move: ${titles.join(', ')}`,
-      seen:
+      headline: `${titles.length} guests ${cause ?? ''} and cannot move: ${titles.join(', ')}`,
+      evidence:
         cause === 'have local disks'
           ? `their disks are on ${formatList(listLocalStorages(guests, context))}`
-          : group.map((stuck) => `${formatGuestTitle(stuck.guest)}: ${stuck.seen}`).join('; '),
+          : group.map((stuck) => `${formatGuestTitle(stuck.guest)}: ${stuck.evidence}`).join('; '),
       guests: titles,
     };
   });
@@ -117,13 +122,13 @@ function buildFixes(
   { cause, manualFix }: UnmovableGuest,
   guests: readonly GuestFacts[],
   context: PreflightContext,
-): Pick<FindingWithoutCheckName, 'next' | 'fixes'> {
+): Pick<FindingWithoutCheckName, 'advice' | 'fixes'> {
   const manual = manualFix === undefined ? [] : [{ how: manualFix }];
   const fixes =
     cause !== undefined
       ? [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], guests, context), ...manual]
       : [...manual, ...suggestGuestPolicyFixes(manualFix === undefined ? ['restart', 'shutdown'] : ['shutdown'], guests, context)];
-  return { next: formatSuggestedFixes(fixes), fixes };
+  return { advice: formatSuggestedFixes(fixes), fixes };
 }
 
 function diagnoseUnmovableGuest(
@@ -134,21 +139,21 @@ function diagnoseUnmovableGuest(
   const ownReasons = findReasonsGuestCannotMove(guest, cluster, getMigrationOptions(guest, cluster, config));
   const policy = getGuestPolicy(guest, config);
   // Problems of the guest itself prevent a migration to any node, so they are listed once instead of once per target node.
-  const seen = `${ownReasons.length > 0 ? ownReasons.join('; ') : refused.join('. ')}${policy === 'migrate' ? '' : `; its policy is ${policy}`}`;
+  const evidence = `${ownReasons.length > 0 ? ownReasons.join('; ') : refused.join('. ')}${policy === 'migrate' ? '' : `; its policy is ${policy}`}`;
   if (ownReasons.length === 0 && hasOnlyOlderPeers(guest.node, cluster))
     return {
       guest,
-      seen,
+      evidence,
       cause: 'are on a newer release than the other nodes',
       manualFix: 'upgrade another node to the same release first',
     };
   const unrestricted = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', forbiddenTargets: [] });
   const usable = config.never_migrate_to.filter((node) => findMigrationObstacles(guest, node, cluster, unrestricted).length === 0);
   if (usable.length > 0 && lacksDiskSpace !== true)
-    return { guest, seen, manualFix: `remove ${usable.join(' or ')} from never_migrate_to` };
+    return { guest, evidence, manualFix: `remove ${usable.join(' or ')} from never_migrate_to` };
   if (ownReasons.length === 0 && lacksDiskSpace === true)
-    return { guest, seen, manualFix: 'free up space on that storage, or move its disks to shared storage' };
-  return { guest, seen, ...findManualFix(guest, context) };
+    return { guest, evidence, manualFix: 'free up space on that storage, or move its disks to shared storage' };
+  return { guest, evidence, ...findManualFix(guest, context) };
 }
 
 function hasOnlyOlderPeers(node: string, cluster: ClusterState): boolean {
@@ -179,15 +184,15 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
     return {
       severity: getSeverityOfDrainProblem(node, context),
       subject: title,
-      what:
+      headline:
         lacking.length > 0
           ? `the HA manager may send ${title} from ${node} to ${targets.join(' or ')}, where it has no recent replica`
           : `the HA manager would copy the local disks of ${title} off ${node}`,
-      seen: [
+      evidence: [
         ...(lacking.length > 0 ? lacking.map(({ target, why }) => `${target}: ${why.join('; ')}`) : [disksText]),
         ...copyProblems,
       ].join('; '),
-      next: formatSuggestedFixes(fixes),
+      advice: formatSuggestedFixes(fixes),
       fixes,
     };
   });
@@ -216,9 +221,9 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
   return {
     severity: 'warning',
     subject: node,
-    what: `${pluralize(risky.length, 'VM')} on ${node} can only migrate to nodes with an older QEMU, which may fail`,
-    seen: formatList(risky.map(formatGuestTitle)),
-    next: `patch the other nodes first, unless the VMs were started before QEMU was upgraded on ${node}`,
+    headline: `${pluralize(risky.length, 'VM')} on ${node} can only migrate to nodes with an older QEMU, which may fail`,
+    evidence: formatList(risky.map(formatGuestTitle)),
+    advice: `patch the other nodes first, unless the VMs were started before QEMU was upgraded on ${node}`,
   };
 }
 
@@ -274,9 +279,9 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(affected.length, 'container')} on ${node} may start without ${formatList(paths)} if moved to another node`,
-    seen: `${formatList(affected.map(({ guest }) => formatGuestTitle(guest)))}; ${configPhrase} the device as optional, and not every node has it`,
-    next: `if a container needs the device, keep it on its node: guests.by_vmid.${first.guest.vmid}: shutdown`,
+    headline: `${pluralize(affected.length, 'container')} on ${node} may start without ${formatList(paths)} if moved to another node`,
+    evidence: `${formatList(affected.map(({ guest }) => formatGuestTitle(guest)))}; ${configPhrase} the device as optional, and not every node has it`,
+    advice: `if a container needs the device, keep it on its node: guests.by_vmid.${first.guest.vmid}: shutdown`,
   };
 }
 
@@ -301,9 +306,9 @@ function checkFilesNeededAtStart(
   return stuck.map(({ guest, missing }) => ({
     severity: config.return_guests ? 'info' : 'warning',
     subject: formatGuestTitle(guest),
-    what: `${formatGuestTitle(guest)} can be live-migrated off ${node}, but would fail to start if it were restarted on the target node`,
-    seen: missing.join('. '),
-    next: 'copy that file to the other nodes, or put it on shared storage',
+    headline: `${formatGuestTitle(guest)} can be live-migrated off ${node}, but would fail to start if it were restarted on the target node`,
+    evidence: missing.join('. '),
+    advice: 'copy that file to the other nodes, or put it on shared storage',
   }));
 }
 

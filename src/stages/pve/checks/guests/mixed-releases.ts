@@ -32,8 +32,8 @@ export function checkReturnFromNewerRelease(
   return {
     severity: 'info',
     subject: node,
-    what: `${formatTruncatedList(titles)} may move to a newer release, and can then return only if ${node} is upgraded too`,
-    seen: 'Proxmox VE does not support migration to an older release',
-    next: '',
+    headline: `${formatTruncatedList(titles)} may move to a newer release, and can then return only if ${node} is upgraded too`,
+    evidence: 'Proxmox VE does not support migration to an older release',
+    advice: '',
   };
 }

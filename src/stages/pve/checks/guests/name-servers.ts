@@ -14,9 +14,9 @@ export function checkNameServersInHaMaintenance(context: PreflightContext): read
       {
         severity: 'warning',
         subject: name,
-        what: `all name servers may be down for a moment when HA maintenance of ${name} begins or ends`,
-        seen: `HA rules keep ${formatList(atRisk.map(formatGuestTitle))} from being moved separately`,
-        next: 'run the name servers on different nodes, or give another node the same priority in their HA rules',
+        headline: `all name servers may be down for a moment when HA maintenance of ${name} begins or ends`,
+        evidence: `HA rules keep ${formatList(atRisk.map(formatGuestTitle))} from being moved separately`,
+        advice: 'run the name servers on different nodes, or give another node the same priority in their HA rules',
       },
     ];
   });

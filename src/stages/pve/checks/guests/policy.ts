@@ -29,9 +29,9 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
   if (cluster.membership.kind === 'lone') return checkStandaloneNode(context);
   return context.checkedNodes.flatMap((node) =>
     listActiveGuests(cluster, node.name).flatMap((guest): PreflightCheckFindings => {
-      const toFinding = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => {
+      const toFinding = (headline: string, evidence: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => {
         const common = { severity: getSeverityOfDrainProblem(node.name, context), subject: formatGuestTitle(guest) };
-        return { ...common, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatSuggestedFixes(fixes), fixes };
+        return { ...common, headline: `${formatGuestTitle(guest)} ${headline}`, evidence, advice: formatSuggestedFixes(fixes), fixes };
       };
       const tags = findConflictingPolicyTags(guest, config);
       if (tags.length > 0)
@@ -82,9 +82,9 @@ function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): read
     return {
       severity: 'warning',
       subject: node,
-      what: `${node} would have to be rebooted manually`,
-      seen: `there is no other node that could host ${formatList(titles)}`,
-      next: formatSuggestedFixes(fixes),
+      headline: `${node} would have to be rebooted manually`,
+      evidence: `there is no other node that could host ${formatList(titles)}`,
+      advice: formatSuggestedFixes(fixes),
       fixes,
       ...(titles.length === 1 ? {} : { guests: titles }),
       leavesReboot: true,

@@ -27,16 +27,16 @@ export const checkGuestLocks: PreflightCheck = (context) => {
       return {
         severity: getSeverityOfDrainProblem(guest.node, context),
         subject: title,
-        what: `${title} on ${guest.node} is locked (${guest.lock})`,
-        seen: `task ${task.type} holds the lock; ${task.upid}`,
-        next: `wait for the task to finish, or stop it on ${guest.node}`,
+        headline: `${title} on ${guest.node} is locked (${guest.lock})`,
+        evidence: `task ${task.type} holds the lock; ${task.upid}`,
+        advice: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
       severity: mayGuestBeRunning(guest) ? getSeverityOfDrainProblem(guest.node, context) : 'warning',
       subject: title,
-      what: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
-      seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
-      next: `make sure that no task is using it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
+      headline: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
+      evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
+      advice: `make sure that no task is using it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
     };
   });
 };
@@ -51,12 +51,12 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
   const title = formatGuestTitle(guest);
   const isBlocking = context.willEvacuate(guest.node);
   const severity = isBlocking ? 'unknown' : 'warning';
-  const toUnknown = (what: string, why: string): FindingWithoutCheckName => ({
+  const toUnknown = (headline: string, why: string): FindingWithoutCheckName => ({
     severity,
     subject: title,
-    what,
-    seen: why,
-    next: `check it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
+    headline,
+    evidence: why,
+    advice: `check it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
   });
   if (!guest.status.known) return toUnknown(`cannot tell whether ${title} is running on ${guest.node}`, guest.status.why);
   const status = guest.status.value;
@@ -64,9 +64,9 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
     return {
       severity: getSeverityOfDrainProblem(guest.node, context),
       subject: title,
-      what: `${title} on ${guest.node} is neither running nor stopped`,
-      seen: `its state is ${status.word}`,
-      next: `on ${guest.node}: qm status ${guest.vmid} --verbose; then resume, stop or repair it`,
+      headline: `${title} on ${guest.node} is neither running nor stopped`,
+      evidence: `its state is ${status.word}`,
+      advice: `on ${guest.node}: qm status ${guest.vmid} --verbose; then resume, stop or repair it`,
     };
   if (status.kind === 'stopped' || context.cluster.membership.kind === 'lone') return [];
   const method = chooseEvacuationMethod(guest, context.cluster, context.config);
@@ -90,9 +90,9 @@ function describePausedGuest(guest: GuestFacts, context: PreflightContext): Find
   return {
     severity: getSeverityOfDrainProblem(guest.node, context),
     subject: title,
-    what: `${title} on ${guest.node} is paused, and a paused VM cannot be shut down`,
-    seen: `its policy is ${getGuestPolicy(guest, context.config)}`,
-    next: formatSuggestedFixes(fixes),
+    headline: `${title} on ${guest.node} is paused, and a paused VM cannot be shut down`,
+    evidence: `its policy is ${getGuestPolicy(guest, context.config)}`,
+    advice: formatSuggestedFixes(fixes),
     fixes,
   };
 }

@@ -51,8 +51,8 @@ export const checkRebootDue: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => {
     const due = listCurrentRebootReasons(facts);
     const predicted = facts.pending.known ? predictRebootReasons(facts, facts.pending.value).filter((reason) => !due.includes(reason)) : [];
-    const toInfo = (what: string, reasons: readonly string[]) =>
-      reasons.length === 0 ? [] : [{ severity: 'info' as const, subject: node, what, seen: reasons.join('; '), next: '' }];
+    const toInfo = (headline: string, reasons: readonly string[]) =>
+      reasons.length === 0 ? [] : [{ severity: 'info' as const, subject: node, headline, evidence: reasons.join('; '), advice: '' }];
     return [...toInfo(`${node} needs a reboot`, due), ...toInfo(`${node} will need a reboot after its upgrade`, predicted)];
   });
 
@@ -72,43 +72,49 @@ function describeKernelOutlook(
 ): FindingWithoutCheckName {
   if (forecast.kind === 'trial') {
     const { by, kernel, before } = forecast.trial;
-    const seen = `${loaderNames[by]} can boot a new kernel just once and then fall back to the old one`;
+    const evidence = `${loaderNames[by]} can boot a new kernel just once and then fall back to the old one`;
     return setting === 'boot'
       ? {
           severity: 'info',
           subject: node,
-          what: `${node} could test kernel ${kernel} with automatic fallback (new_kernel: try)`,
-          seen,
-          next: '',
+          headline: `${node} could test kernel ${kernel} with automatic fallback (new_kernel: try)`,
+          evidence,
+          advice: '',
         }
       : {
           severity: 'info',
           subject: node,
-          what: `${node} will test kernel ${kernel}; if it hangs, a power cycle boots ${before}`,
-          seen,
-          next: '',
+          headline: `${node} will test kernel ${kernel}; if it hangs, a power cycle boots ${before}`,
+          evidence,
+          advice: '',
         };
   }
   const { kernel, why, pinned, lacks } = forecast;
-  const what = `if kernel ${kernel} does not boot on ${node}, you must select the old kernel at the console`;
+  const headline = `if kernel ${kernel} does not boot on ${node}, you must select the old kernel at the console`;
   const menuHint = 'in the boot menu, under "Advanced options"';
   if (setting === 'boot' || pinned)
-    return { severity: 'info', subject: node, what, seen: `${menuHint}; there is no automatic fallback: ${why}`, next: '' };
+    return { severity: 'info', subject: node, headline, evidence: `${menuHint}; there is no automatic fallback: ${why}`, advice: '' };
   if (lacks !== undefined)
     return {
       severity: setting === 'try' ? 'warning' : 'blocker',
       subject: node,
-      what,
-      seen: why,
-      next: `on ${node}: apt-get install ${lacks}; or set new_kernel: boot and keep console access ready`,
+      headline,
+      evidence: why,
+      advice: `on ${node}: apt-get install ${lacks}; or set new_kernel: boot and keep console access ready`,
     };
   return setting === 'try'
-    ? { severity: 'warning', subject: node, what, seen: why, next: `keep console access to ${node} ready; the old kernel is ${menuHint}` }
+    ? {
+        severity: 'warning',
+        subject: node,
+        headline,
+        evidence: why,
+        advice: `keep console access to ${node} ready; the old kernel is ${menuHint}`,
+      }
     : {
         severity: 'blocker',
         subject: node,
-        what,
-        seen: why,
-        next: 'to boot the new kernel without a fallback, set "new_kernel: try" and keep console access ready',
+        headline,
+        evidence: why,
+        advice: 'to boot the new kernel without a fallback, set "new_kernel: try" and keep console access ready',
       };
 }

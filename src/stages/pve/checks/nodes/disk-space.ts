@@ -52,9 +52,9 @@ function checkRootUsage({ node, facts }: ReachableNode, limit: number): Prefligh
   return {
     severity: 'blocker',
     subject: node,
-    what: `root file system of ${node} is ${Math.ceil(used)} % full`,
-    seen: `${formatBytes(root.freeBytes)} of ${formatBytes(root.totalBytes)} free; the limit is ${limit} %`,
-    next: `free space on ${node} (old kernels: apt autoremove; logs: journalctl --vacuum-size=200M), or raise limits.root_used_percent`,
+    headline: `root file system of ${node} is ${Math.ceil(used)} % full`,
+    evidence: `${formatBytes(root.freeBytes)} of ${formatBytes(root.totalBytes)} free; the limit is ${limit} %`,
+    advice: `free space on ${node} (old kernels: apt autoremove; logs: journalctl --vacuum-size=200M), or raise limits.root_used_percent`,
   };
 }
 
@@ -69,9 +69,9 @@ function checkKernelSpace({ node, facts }: ReachableNode, path: string, required
   return {
     severity: 'blocker',
     subject: node,
-    what: `${path} on ${node} has too little space for another kernel`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} required`,
-    next: `remove old kernels on ${node} (apt autoremove; proxmox-boot-tool kernel list), or lower limits.boot_free_mib`,
+    headline: `${path} on ${node} has too little space for another kernel`,
+    evidence: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} required`,
+    advice: `remove old kernels on ${node} (apt autoremove; proxmox-boot-tool kernel list), or lower limits.boot_free_mib`,
   };
 }
 
@@ -86,8 +86,8 @@ function checkDownloadSpace({ node, facts }: ReachableNode): PreflightCheckFindi
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} has too little disk space to download packages`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, which holds ${aptCachePath}; ${requirement}`,
-    next: `free up space on ${node}; apt-get clean deletes previously downloaded packages`,
+    headline: `${node} has too little disk space to download packages`,
+    evidence: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, which holds ${aptCachePath}; ${requirement}`,
+    advice: `free up space on ${node}; apt-get clean deletes previously downloaded packages`,
   };
 }

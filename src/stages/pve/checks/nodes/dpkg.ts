@@ -14,13 +14,13 @@ export const checkDpkgDatabaseConsistent: PreflightCheck = ({ hosts, scope }) =>
     return {
       severity: 'blocker',
       subject: node,
-      what: `dpkg on ${node} was interrupted`,
+      headline: `dpkg on ${node} was interrupted`,
       // The message lists the package names where possible, because the first lines of `dpkg --audit` are only an introduction.
-      seen:
+      evidence:
         listPackagesInDpkgAudit(dpkgAudit.value).length > 0
           ? `not fully installed: ${formatList(listPackagesInDpkgAudit(dpkgAudit.value))}`
           : lines.slice(0, 3).join(' / '),
-      next: `on ${node}: ${formatDpkgRepairCommands(dpkgAudit.value)}`,
+      advice: `on ${node}: ${formatDpkgRepairCommands(dpkgAudit.value)}`,
     };
   });
 
@@ -34,9 +34,9 @@ function describeBusyDpkg(node: string, audit: string, scope: PreflightScope): F
   return {
     severity: isBlocking ? 'blocker' : 'warning',
     subject: node,
-    what: `another program is changing packages on ${node}`,
-    seen: `the dpkg database is locked; still being installed: ${formatList(listPackagesInDpkgAudit(audit)) || 'unnamed packages'}`,
-    next: `wait until that program has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
+    headline: `another program is changing packages on ${node}`,
+    evidence: `the dpkg database is locked; still being installed: ${formatList(listPackagesInDpkgAudit(audit)) || 'unnamed packages'}`,
+    advice: `wait until that program has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
     // `passes` marks the problem as temporary, so that the run waits for it to clear. The flag is not set just before a node is patched. At
     // that point the run waits only briefly, because the other program may be changing the packages in the plan.
     ...(scope.when === 'start' ? { passes: true } : {}),
@@ -53,9 +53,9 @@ export const checkAptHolds: PreflightCheck = ({ hosts }) =>
     return {
       severity: 'warning',
       subject: node,
-      what: `${pluralize(held.length, 'package')} of Proxmox VE ${held.length === 1 ? 'is' : 'are'} on hold on ${node}`,
-      seen: formatList(held),
-      next: `if that is not intended, on ${node}: apt-mark unhold ${held.join(' ')}`,
+      headline: `${pluralize(held.length, 'package')} of Proxmox VE ${held.length === 1 ? 'is' : 'are'} on hold on ${node}`,
+      evidence: formatList(held),
+      advice: `if that is not intended, on ${node}: apt-mark unhold ${held.join(' ')}`,
     };
   });
 
@@ -63,10 +63,10 @@ export const checkAptHolds: PreflightCheck = ({ hosts }) =>
 export const checkUnattendedUpgrades: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts: { unattended } }) => {
     if (unattended === undefined || (unattended.known && !unattended.value)) return [];
-    const what = unattended.known
+    const headline = unattended.known
       ? config.unattended_upgrades === 'remove'
         ? `unattended-upgrades will be removed from ${node} when it is patched`
         : `unattended-upgrades also installs packages on ${node}, without draining the node first`
       : `cannot tell whether unattended-upgrades is active on ${node}`;
-    return { severity: 'info', subject: node, what, seen: unattended.known ? '' : unattended.why, next: '' };
+    return { severity: 'info', subject: node, headline, evidence: unattended.known ? '' : unattended.why, advice: '' };
   });

@@ -13,9 +13,9 @@ export const checkEndOfSupport: PreflightCheck = ({ allHosts, cluster, scope }) 
     return {
       severity: 'warning',
       subject: node,
-      what: `${node} runs Proxmox VE ${getMajorVersion(pveVersion.value)}, which no longer gets security updates`,
-      seen: `support ended on ${supportEndsOn}`,
-      next:
+      headline: `${node} runs Proxmox VE ${getMajorVersion(pveVersion.value)}, which no longer gets security updates`,
+      evidence: `support ended on ${supportEndsOn}`,
+      advice:
         getMajorVersion(pveVersion.value) === oldRelease.pveMajor
           ? `upgrade to the next major release; to check the cluster and get the commands: ${releaseCheckCommand}`
           : 'upgrade to the next major release by hand, as https://pve.proxmox.com/wiki/Category:Upgrade describes',

@@ -47,9 +47,10 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFi
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
-    seen: texts.slice(0, 5).join('; '),
-    next: 'run apt-get update on all nodes and compare their repositories: either they differ, or new packages were published while the nodes were being checked',
+    headline: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
+    evidence: texts.slice(0, 5).join('; '),
+    advice:
+      'run apt-get update on all nodes and compare their repositories: either they differ, or new packages were published while the nodes were being checked',
     key: {
       kind: 'package-versions',
       names: mismatched.flatMap(([name, byVersion]) =>
@@ -70,23 +71,23 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
     ...reportIfAny(forbidden, {
       severity: 'blocker',
       subject: node,
-      what: `apt on ${node} would remove packages that the node needs`,
-      seen: `it would remove ${formatList(forbidden)}`,
-      next: `on ${node}: apt-get -s dist-upgrade; compare its repositories with the other nodes and look for held or third-party packages`,
+      headline: `apt on ${node} would remove packages that the node needs`,
+      evidence: `it would remove ${formatList(forbidden)}`,
+      advice: `on ${node}: apt-get -s dist-upgrade; compare its repositories with the other nodes and look for held or third-party packages`,
     }),
     ...reportIfAny(surprising, {
       severity: 'blocker',
       subject: node,
-      what: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} not listed in allow_removals`,
-      seen: formatList(surprising),
-      next: `to see why, run on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
+      headline: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} not listed in allow_removals`,
+      evidence: formatList(surprising),
+      advice: `to see why, run on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
     }),
     ...reportIfAny(expected, {
       severity: 'info',
       subject: node,
-      what: `apt on ${node} will remove ${pluralize(expected.length, 'package')}`,
-      seen: formatList(expected),
-      next: '',
+      headline: `apt on ${node} will remove ${pluralize(expected.length, 'package')}`,
+      evidence: formatList(expected),
+      advice: '',
     }),
   ];
 }
@@ -103,9 +104,9 @@ function checkDowngrades({ node, facts }: ReachableNode): readonly FindingWithou
     {
       severity: 'blocker',
       subject: node,
-      what: `apt on ${node} would downgrade ${pluralize(older.length, 'package')}`,
-      seen: older.map(({ name, from, to }) => `${name} ${from ?? ''} to ${to}`).join('; '),
-      next: `on ${node}: apt-cache policy ${older[0]?.name ?? ''}; remove that pin from /etc/apt/preferences.d, or hold the package`,
+      headline: `apt on ${node} would downgrade ${pluralize(older.length, 'package')}`,
+      evidence: older.map(({ name, from, to }) => `${name} ${from ?? ''} to ${to}`).join('; '),
+      advice: `on ${node}: apt-cache policy ${older[0]?.name ?? ''}; remove that pin from /etc/apt/preferences.d, or hold the package`,
     },
   );
 }
@@ -122,8 +123,8 @@ function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingW
   return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
     severity: 'blocker',
     subject: node,
-    what: `apt on ${node} would upgrade to another release of ${product}`,
-    seen: `${name} ${from} to ${to}`,
-    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or ${getAdvice(product)}`,
+    headline: `apt on ${node} would upgrade to another release of ${product}`,
+    evidence: `${name} ${from} to ${to}`,
+    advice: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or ${getAdvice(product)}`,
   }));
 }

@@ -40,9 +40,9 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
     return {
       severity: 'blocker',
       subject: node,
-      what: `${node} uses the enterprise repository without a subscription`,
-      seen: `${formatList([...new Set(enterprise.map((row) => `${row.uri} ${row.suite}`))])}; no key is installed`,
-      next: `install the subscription key on ${node}, or switch to the no-subscription repository`,
+      headline: `${node} uses the enterprise repository without a subscription`,
+      evidence: `${formatList([...new Set(enterprise.map((row) => `${row.uri} ${row.suite}`))])}; no key is installed`,
+      advice: `install the subscription key on ${node}, or switch to the no-subscription repository`,
     };
   });
 
@@ -61,9 +61,9 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} would get packages from another Debian release`,
-    seen: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
-    next: `change these entries under /etc/apt on ${node} to ${nodeRelease}; ${nodeRelease === oldRelease.codename ? `to upgrade to the next release instead: ${releaseCheckCommand}` : 'proxroll does not do release upgrades'}`,
+    headline: `${node} would get packages from another Debian release`,
+    evidence: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
+    advice: `change these entries under /etc/apt on ${node} to ${nodeRelease}; ${nodeRelease === oldRelease.codename ? `to upgrade to the next release instead: ${releaseCheckCommand}` : 'proxroll does not do release upgrades'}`,
   };
 }
 
@@ -81,9 +81,9 @@ function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly 
   return {
     severity: 'info',
     subject: node,
-    what: `${node} has third-party repositories for another Debian release`,
-    seen: `${node} runs ${nodeRelease ?? ''}; configured: ${formatList([...new Set(others.map((row) => `${row.uri} ${row.suite}`))])}`,
-    next: '',
+    headline: `${node} has third-party repositories for another Debian release`,
+    evidence: `${node} runs ${nodeRelease ?? ''}; configured: ${formatList([...new Set(others.map((row) => `${row.uri} ${row.suite}`))])}`,
+    advice: '',
   };
 }
 
@@ -97,9 +97,9 @@ function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} accepts packages without a valid signature`,
-    seen: `no valid signature: ${formatList([...new Set(untrusted.map((row) => `${row.uri} ${row.suite}`))])}`,
-    next: `on ${node}: install that repository's key (Signed-By) and remove allow-insecure, or disable the repository`,
+    headline: `${node} accepts packages without a valid signature`,
+    evidence: `no valid signature: ${formatList([...new Set(untrusted.map((row) => `${row.uri} ${row.suite}`))])}`,
+    advice: `on ${node}: install that repository's key (Signed-By) and remove allow-insecure, or disable the repository`,
   };
 }
 
@@ -124,18 +124,18 @@ function compareWithReferenceNode(
     return {
       severity: 'blocker',
       subject: node,
-      what: `the apt suites of ${node} differ from those of ${other.node}`,
-      seen: formatDifference(suites, node, other.node),
-      next: `use the same entries under /etc/apt on ${node} and ${other.node}, so that both get the same packages`,
+      headline: `the apt suites of ${node} differ from those of ${other.node}`,
+      evidence: formatDifference(suites, node, other.node),
+      advice: `use the same entries under /etc/apt on ${node} and ${other.node}, so that both get the same packages`,
     };
   const components = diffSets(listComponents(rows), listComponents(otherRows));
   if (components === undefined) return [];
   return {
     severity: 'warning',
     subject: node,
-    what: `the repositories of ${node} differ from those of ${other.node}`,
-    seen: formatDifference(components, node, other.node),
-    next: `check whether ${node} and ${other.node} are meant to get different packages`,
+    headline: `the repositories of ${node} differ from those of ${other.node}`,
+    evidence: formatDifference(components, node, other.node),
+    advice: `check whether ${node} and ${other.node} are meant to get different packages`,
   };
 }
 
@@ -148,12 +148,12 @@ function checkProxmoxRepository({ node }: ReachableNode, rows: readonly Reposito
   return {
     severity: 'warning',
     subject: node,
-    what: `${node} has no Proxmox VE repository`,
-    seen:
+    headline: `${node} has no Proxmox VE repository`,
+    evidence:
       rows.length === 0
         ? 'no repository is configured'
         : `it only has ${formatList([...new Set(rows.map(({ component, uri }) => (component === '' ? uri : component)))])}`,
-    next: `add the pve-no-subscription or the pve-enterprise repository on ${node}, or it will get no Proxmox VE updates`,
+    advice: `add the pve-no-subscription or the pve-enterprise repository on ${node}, or it will get no Proxmox VE updates`,
   };
 }
 

@@ -19,24 +19,24 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster, sco
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
       if (shortName === lrmUnit && state === 'inactive' && isLrmBlocked(node, scope.temporaryChanges ?? [])) return [];
-      const what = `${name} is not running on ${node}`;
+      const headline = `${name} is not running on ${node}`;
       // Many administrators disable the HA services when they have no HA resources, so an inactive HA service is not a failure in that
       // case.
       if (haServices.includes(shortName) && haUnused && state === 'inactive')
         return {
           severity: 'info',
           subject: node,
-          what,
-          seen: `the service is ${state}, which is harmless because HA is not in use`,
-          next: '',
+          headline,
+          evidence: `the service is ${state}, which is harmless because HA is not in use`,
+          advice: '',
         };
       const isBlocking = !isStandalone && (clusterServices.includes(shortName) || (haServices.includes(shortName) && !haUnused));
       return {
         severity: isBlocking ? 'blocker' : 'warning',
         subject: node,
-        what,
-        seen: `it is ${state}`,
-        next: `on ${node}: systemctl status ${name}`,
+        headline,
+        evidence: `it is ${state}`,
+        advice: `on ${node}: systemctl status ${name}`,
       };
     });
   });
@@ -48,9 +48,9 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
           {
             severity: 'info',
             subject: node,
-            what: `${pluralize(failedUnits.value.length, 'unit')} on ${node} ${failedUnits.value.length === 1 ? 'has' : 'have'} already failed`,
-            seen: formatList(failedUnits.value),
-            next: '',
+            headline: `${pluralize(failedUnits.value.length, 'unit')} on ${node} ${failedUnits.value.length === 1 ? 'has' : 'have'} already failed`,
+            evidence: formatList(failedUnits.value),
+            advice: '',
           },
         ]
       : [],
@@ -80,9 +80,9 @@ function describeOutdatedVms(node: string, vms: readonly string[], isStandalone:
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU version than the one installed`,
-    seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'stop and start a VM to use the new version' : 'migrate a VM to use the new version'}`,
-    next: '',
+    headline: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU version than the one installed`,
+    evidence: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'stop and start a VM to use the new version' : 'migrate a VM to use the new version'}`,
+    advice: '',
   };
 }
 
@@ -95,8 +95,8 @@ function describeOutdatedDaemons(node: string, names: readonly string[]): Prefli
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(names.length, 'process', 'processes')} on ${node} ${names.length === 1 ? 'runs' : 'run'} from binaries that an upgrade has replaced`,
-    seen: `${formatList(counts)}; restart them or reboot the node to use the new versions`,
-    next: '',
+    headline: `${pluralize(names.length, 'process', 'processes')} on ${node} ${names.length === 1 ? 'runs' : 'run'} from binaries that an upgrade has replaced`,
+    evidence: `${formatList(counts)}; restart them or reboot the node to use the new versions`,
+    advice: '',
   };
 }

@@ -32,8 +32,8 @@ type ReportedRisk = Exclude<VolumeRebootRisk, 'none'>;
  */
 function checkStorageSystem(node: string, { system, volumes }: RedundantStorageFacts): readonly FindingWithoutCheckName[] {
   if (!volumes.known) {
-    const what = `cannot read the state of ${redundancySystemTitles[system]} on ${node}`;
-    return [{ severity: 'unknown', subject: node, what, seen: volumes.why, next: formatRepairAdvice(node, system) }];
+    const headline = `cannot read the state of ${redundancySystemTitles[system]} on ${node}`;
+    return [{ severity: 'unknown', subject: node, headline, evidence: volumes.why, advice: formatRepairAdvice(node, system) }];
   }
   const risks: readonly ReportedRisk[] = ['last-copy', 'quorum', 'syncing', 'degraded', 'not-redundant'];
   return risks.flatMap((risk) => {
@@ -50,34 +50,34 @@ function describeRisk(
   otherCount: number,
 ): FindingWithoutCheckName {
   const title = `${formatVolumeTitle(system, volume.name)}${otherCount === 0 ? '' : ` (and ${otherCount} more)`}`;
-  const evidence = { subject: node, seen: describeUnhealthyMembers(volume) || 'no other host holds a copy' };
-  const next = formatRepairAdvice(node, system);
+  const evidence = { subject: node, evidence: describeUnhealthyMembers(volume) || 'no other host holds a copy' };
+  const advice = formatRepairAdvice(node, system);
   switch (risk) {
     case 'last-copy':
-      return { severity: 'blocker', ...evidence, what: `${node} holds the only up-to-date copy of ${title}`, next };
+      return { severity: 'blocker', ...evidence, headline: `${node} holds the only up-to-date copy of ${title}`, advice };
     case 'quorum':
-      return { severity: 'blocker', ...evidence, what: `${title} is degraded and may become unavailable without ${node}`, next };
+      return { severity: 'blocker', ...evidence, headline: `${title} is degraded and may become unavailable without ${node}`, advice };
     case 'syncing':
       return {
         severity: 'blocker',
         ...evidence,
-        what: `${title} on ${node} is still syncing`,
-        next: `wait for the sync to finish; on ${node}: ${redundancyStatusCommands[system]}`,
+        headline: `${title} on ${node} is still syncing`,
+        advice: `wait for the sync to finish; on ${node}: ${redundancyStatusCommands[system]}`,
         passes: true,
       };
     case 'degraded':
       return {
         severity: 'warning',
         ...evidence,
-        what: `${title} on ${node} is degraded`,
-        next: `on ${node}: ${redundancyStatusCommands[system]}`,
+        headline: `${title} on ${node} is degraded`,
+        advice: `on ${node}: ${redundancyStatusCommands[system]}`,
       };
     case 'not-redundant':
       return {
         severity: 'warning',
         ...evidence,
-        what: `${title} on ${node} has no redundancy across hosts`,
-        next: 'add a copy on another host, or expect the data to be unavailable while its host reboots',
+        headline: `${title} on ${node} has no redundancy across hosts`,
+        advice: 'add a copy on another host, or expect the data to be unavailable while its host reboots',
       };
     default:
       return risk satisfies never;

@@ -26,9 +26,9 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
       return {
         severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
-        what: `storage ${row.storage} is not available on ${row.node}`,
-        seen: `${row.node} reports no status for this storage; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
-        next: isServerStopped
+        headline: `storage ${row.storage} is not available on ${row.node}`,
+        evidence: `${row.node} reports no status for this storage; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
+        advice: isServerStopped
           ? 'no action is needed if the storage is served by a guest that this run has stopped'
           : `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`,
         ...(isBlocking && !mayBeInUse(row, cluster) ? { key: { kind: 'storage', names: [row.storage] } as const } : {}),
@@ -65,51 +65,51 @@ export const checkZfs: PreflightCheck = ({ hosts, willEvacuate }) =>
     return {
       severity: 'blocker',
       subject: node,
-      what: `a ZFS pool of ${node} is not healthy`,
-      seen: text
+      headline: `a ZFS pool of ${node} is not healthy`,
+      evidence: text
         .trim()
         .replace(/\s+/g, (whitespace) => (whitespace.includes('\n') ? ' / ' : whitespace))
         .slice(0, 300),
-      next: `on ${node}: run zpool status -v and follow the advice in its output`,
+      advice: `on ${node}: run zpool status -v and follow the advice in its output`,
     };
   });
 
 function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName {
-  const { name, condition, status, action, seen } = pool;
+  const { name, condition, status, action, evidence } = pool;
   const advice = action === '' ? 'follow its advice' : `ZFS advises: ${action}`;
   switch (condition) {
     case 'whole':
       return {
         severity: 'info',
         subject: node,
-        what: `pool ${name} on ${node} is healthy, but zpool status shows a notice`,
-        seen: [seen, status].filter((part) => part !== '').join('; '),
-        next: getPoolAdvice(pool),
+        headline: `pool ${name} on ${node} is healthy, but zpool status shows a notice`,
+        evidence: [evidence, status].filter((part) => part !== '').join('; '),
+        advice: getPoolAdvice(pool),
       };
     case 'repaired':
       return {
         severity: 'warning',
         subject: node,
-        what: `ZFS has repaired checksum errors in pool ${name} on ${node}`,
-        seen,
-        next: `on ${node}, check the disk with smartctl and replace it if the errors recur; zpool clear ${name} resets the counters`,
+        headline: `ZFS has repaired checksum errors in pool ${name} on ${node}`,
+        evidence,
+        advice: `on ${node}, check the disk with smartctl and replace it if the errors recur; zpool clear ${name} resets the counters`,
       };
     case 'healing':
       return {
         severity: 'blocker',
         subject: node,
-        what: describeZfsPoolProblem(node, pool),
-        seen,
-        next: `wait for the resilver to finish; on ${node}: zpool status ${name}`,
+        headline: describeZfsPoolProblem(node, pool),
+        evidence,
+        advice: `wait for the resilver to finish; on ${node}: zpool status ${name}`,
         passes: true,
       };
     case 'sick':
       return {
         severity: 'blocker',
         subject: node,
-        what: describeZfsPoolProblem(node, pool),
-        seen: [seen, status].filter((part) => part !== '').join('; '),
-        next: `on ${node}: zpool status -v ${name}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, add ${node} to excluded_nodes`,
+        headline: describeZfsPoolProblem(node, pool),
+        evidence: [evidence, status].filter((part) => part !== '').join('; '),
+        advice: `on ${node}: zpool status -v ${name}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, add ${node} to excluded_nodes`,
       };
     default:
       return condition satisfies never;

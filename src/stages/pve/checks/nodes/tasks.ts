@@ -27,22 +27,22 @@ export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope
         ? scope.node
         : undefined;
     const ageMs = Math.max(0, cluster.takenAtMs - task.startedAtS * 1000);
-    const seen = `started ${formatDuration(ageMs)} ago by ${task.user}; ${task.upid}`;
+    const evidence = `started ${formatDuration(ageMs)} ago by ${task.user}; ${task.upid}`;
     if (possibleTarget !== undefined)
       return {
         severity: 'blocker',
         subject: possibleTarget,
-        what: `guest ${task.id} is migrating from ${task.node}, possibly to ${possibleTarget}, which is about to reboot`,
-        seen,
-        next: 'wait for that migration to finish',
+        headline: `guest ${task.id} is migrating from ${task.node}, possibly to ${possibleTarget}, which is about to reboot`,
+        evidence,
+        advice: 'wait for that migration to finish',
         passes: true,
       };
     return {
       severity: isBlocking ? 'blocker' : 'warning',
       subject: task.node,
-      what: `${task.type === 'vzdump' ? 'a backup' : `task ${task.type}`}${task.id === '' ? '' : ` of ${task.id}`} is running on ${task.node}`,
-      seen,
-      next: isBlocking
+      headline: `${task.type === 'vzdump' ? 'a backup' : `task ${task.type}`}${task.id === '' ? '' : ` of ${task.id}`} is running on ${task.node}`,
+      evidence,
+      advice: isBlocking
         ? `wait for the task to finish, or stop it on ${task.node}`
         : `no action needed; ${task.node} is not being patched now`,
       ...(isBlocking ? { passes: true } : {}),
@@ -84,9 +84,9 @@ export const checkBackupServer: PreflightCheck = (context) =>
       return {
         severity,
         subject: node,
-        what: `${name} is running ${pluralize(seen.length, 'task')}`,
-        seen: [...seen.slice(0, 3), ...more].join('; '),
-        next:
+        headline: `${name} is running ${pluralize(seen.length, 'task')}`,
+        evidence: [...seen.slice(0, 3), ...more].join('; '),
+        advice:
           severity === 'blocker'
             ? `wait until the backup server is idle; to see its tasks, run on ${on}: proxmox-backup-manager task list`
             : `no action needed; ${node} will not be drained or rebooted`,

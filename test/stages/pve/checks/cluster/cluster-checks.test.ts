@@ -66,7 +66,7 @@ test('gives advice with every finding that is not just informational', () => {
     ceph: unknownValue('ceph hung'),
   });
   for (const finding of runPreflightChecks(bad, config(), { when: 'start' }))
-    assert.equal(finding.next === '', finding.severity === 'info', finding.what);
+    assert.equal(finding.advice === '', finding.severity === 'info', finding.headline);
 });
 
 test('reports all problems in one pass, so that no check hides another', () => {
@@ -140,7 +140,7 @@ testCheck('corosync-config', [
 
 const two = [node('pve1', { facts: { pending: kernelPending } }), node('pve2', { facts: { pending: kernelPending } })] as const;
 const twoNodes = (differs: Parameters<typeof clusterState>[0] = {}) => clusterState({ nodes: two, guests: [], ...differs });
-const device: QdeviceFacts = { kind: 'configured', votes: 1, trusted: true, seen: 'Connected; A,V' };
+const device: QdeviceFacts = { kind: 'configured', votes: 1, trusted: true, evidence: 'Connected; A,V' };
 const accepting = config({ accept_quorum_loss: true });
 
 testCheck('quorum', [
@@ -191,7 +191,7 @@ testCheck('quorum', [
   ],
   [
     'a quorum device that is not trusted stops the run',
-    { cluster: clusterState({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, seen: 'NA,NV on pve2' })) }) },
+    { cluster: clusterState({ membership: cluster(quorum(buildThreeNodes(), { ...device, trusted: false, evidence: 'NA,NV on pve2' })) }) },
     ['blocker', /NA,NV on pve2/],
   ],
   [

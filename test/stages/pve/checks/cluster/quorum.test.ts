@@ -4,7 +4,12 @@ import { assessQuorumWithoutNode } from '../../../../../src/stages/pve/checks/cl
 import type { QdeviceFacts, QuorumFacts } from '../../../../../src/model/cluster/cluster-state.ts';
 import { node, quorum } from '../../../../builders.ts';
 
-const device = (votes: number, trusted = true): QdeviceFacts => ({ kind: 'configured', votes, trusted, seen: 'flags A,V on every node' });
+const device = (votes: number, trusted = true): QdeviceFacts => ({
+  kind: 'configured',
+  votes,
+  trusted,
+  evidence: 'flags A,V on every node',
+});
 const nodes = (count: number) => Array.from({ length: count }, (_, index) => node(`pve${index + 1}`));
 
 /** Each row gives the expected votes, the threshold, and the result when one node goes down. */
@@ -49,7 +54,7 @@ test('refuses to take down any of three nodes if the quorum device has lost its 
 
 test('blocks every node if the quorum device is not trusted, regardless of the votes', () => {
   const facts = quorum(nodes(5), device(1, false));
-  assert.deepEqual(assessQuorumWithoutNode(facts, nodes(5), 'pve1'), { kind: 'qdevice-untrusted', seen: 'flags A,V on every node' });
+  assert.deepEqual(assessQuorumWithoutNode(facts, nodes(5), 'pve1'), { kind: 'qdevice-untrusted', evidence: 'flags A,V on every node' });
 });
 
 test('refuses to take down any node without quorum', () => {

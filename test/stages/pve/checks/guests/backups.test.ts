@@ -94,7 +94,7 @@ testCheck('backups', [
 test('marks a running backup as a transient blocker', () => {
   const findings = runCheck('backups', required([stored(50)], kernelPending, 'backup'));
   assert.deepEqual(
-    findings.map(({ severity, seen, passes }) => ({ severity, seen, passes })),
-    [{ severity: 'blocker', seen: 'one is being made', passes: true }],
+    findings.map(({ severity, evidence, passes }) => ({ severity, evidence, passes })),
+    [{ severity: 'blocker', evidence: 'one is being made', passes: true }],
   );
 });

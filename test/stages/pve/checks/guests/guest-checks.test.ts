@@ -373,7 +373,7 @@ testCheck('guest-moves', [
 
 const spread = [1, 2, 3].map((at) => guest(100 + at, { node: `pve${at}`, ...localDisk }));
 const oneLine = (asked: CheckInput): readonly [what: string, lines: readonly string[] | undefined][] =>
-  runCheck('guest-moves', asked).map(({ what, fixes = [] }) => [what, fixes[0]?.lines]);
+  runCheck('guest-moves', asked).map(({ headline, fixes = [] }) => [headline, fixes[0]?.lines]);
 
 test('guest-moves: groups guests with local disks in one finding, with one config line to shut them all down', () => {
   const what = '3 guests have local disks and cannot move: vm 101, vm 102, vm 103';
@@ -394,5 +394,5 @@ test('guest-moves: points to the line of an existing key, because a duplicate wo
   };
   assert.deepEqual(oneLine(loadedFrom('guests: { default: migrate }'))[0]?.[1]?.[0], 'guests.by_vmid.101: shutdown');
   const [finding] = runCheck('guest-moves', loadedFrom('guests:\n  by_vmid:\n    102: migrate\n'));
-  assert.match(finding?.next ?? '', /change guests\.by_vmid\.102 \(\/c\.yaml:3\) to shutdown/);
+  assert.match(finding?.advice ?? '', /change guests\.by_vmid\.102 \(\/c\.yaml:3\) to shutdown/);
 });

@@ -97,7 +97,7 @@ for (const [situation, set, finding, decision] of situations)
     const seen = buildCluster(set);
     const found = runCheck('packages', { cluster: seen });
     if (finding === 'nothing') assert.deepEqual(found, []);
-    else assert.match(found.map(({ what, seen: text }) => `${what}: ${text}`).join(' | '), finding);
+    else assert.match(found.map(({ headline, evidence: text }) => `${headline}: ${text}`).join(' | '), finding);
     const planned = buildClusterPlan(seen, config(), []).nodePlans.some((nodePlan) => nodePlan.node === 'pve2');
     const decided: Decision = found.some(isBlockingFinding) ? 'refused' : planned ? 'patched' : 'left alone';
     assert.equal(decided, decision);
@@ -182,9 +182,9 @@ for (const [obligation, text, scope, severities] of states)
       found.map(({ severity }) => severity),
       severities,
     );
-    for (const { what, seen } of found) {
-      assert.match(what, text === locked ? /another program is changing packages/ : /was interrupted/);
-      if (text === locked) assert.match(seen, /pve-manager and libpam-runtime/);
+    for (const { headline, evidence } of found) {
+      assert.match(headline, text === locked ? /another program is changing packages/ : /was interrupted/);
+      if (text === locked) assert.match(evidence, /pve-manager and libpam-runtime/);
     }
   });
 

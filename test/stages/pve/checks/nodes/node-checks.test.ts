@@ -116,7 +116,7 @@ const pools = (differs: Partial<ZfsPoolFacts>) =>
   knownValue({
     kind: 'unhealthy' as const,
     text: '',
-    pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', seen: '', ...differs }],
+    pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', evidence: '', ...differs }],
   });
 testCheck('zfs', [
   ['no ZFS is fine', { cluster: clusterState() }, 'nothing'],
@@ -135,17 +135,19 @@ testCheck('zfs', [
   ],
   [
     'a pool that lost a disk stops the run with the disk and the advice of ZFS',
-    clusterWithNodeFacts({ zfs: pools({ state: 'DEGRADED', seen: 'sdb3 UNAVAIL', action: "Replace the device using 'zpool replace'." }) }),
+    clusterWithNodeFacts({
+      zfs: pools({ state: 'DEGRADED', evidence: 'sdb3 UNAVAIL', action: "Replace the device using 'zpool replace'." }),
+    }),
     ['blocker', /pool rpool of pve2 is DEGRADED/, /sdb3 UNAVAIL/, /zpool status -v rpool; ZFS advises: Replace/],
   ],
   [
     'a pool whose disk has errors is not called degraded',
-    clusterWithNodeFacts({ zfs: pools({ seen: 'sdb3 ONLINE (0 read, 0 write and 2 checksum errors)' }) }),
+    clusterWithNodeFacts({ zfs: pools({ evidence: 'sdb3 ONLINE (0 read, 0 write and 2 checksum errors)' }) }),
     ['blocker', /pool rpool of pve2 has errors/, /2 checksum errors/],
   ],
   [
     'a resilver is waited for',
-    clusterWithNodeFacts({ zfs: pools({ state: 'DEGRADED', condition: 'healing', seen: '21% done' }) }),
+    clusterWithNodeFacts({ zfs: pools({ state: 'DEGRADED', condition: 'healing', evidence: '21% done' }) }),
     ['blocker', /is being resilvered/, /21% done/, /wait/],
   ],
   ['unknown pools stop the run', clusterWithNodeFacts({ zfs: unknownValue('zpool hung') }), ['unknown', /zpool hung/]],
