@@ -151,7 +151,7 @@ export function storage(nodeName: string, name: string, overrides: Partial<Stora
     shared: name === 'nfs',
     available: true,
     content: ['images', 'rootdir', 'iso'],
-    room: { totalBytes: 500 * gib, freeBytes: 300 * gib },
+    capacity: { totalBytes: 500 * gib, freeBytes: 300 * gib },
     ...overrides,
   };
 }

@@ -29,9 +29,9 @@ export function buildTestNodePlan(changes: Partial<NodePlan> = {}): NodePlan {
 }
 
 export function buildTestMachinePlan(changes: Partial<MachinePlan> = {}): MachinePlan {
-  return { stage: 'guests', node: 'ct 201 (dns)', steps: [buildMachineStep('guests:upgrade')], gets: ['1 package'], ...changes };
+  return { stage: 'guests', node: 'ct 201 (dns)', steps: [buildMachineStep('guests:upgrade')], plannedWork: ['1 package'], ...changes };
 }
 
 export function buildTestPlan(changes: Partial<Plan> = {}): Plan {
-  return { takenAtMs: 0, nodePlans: [buildTestNodePlan()], left: [], ...changes };
+  return { takenAtMs: 0, nodePlans: [buildTestNodePlan()], skippedMachines: [], ...changes };
 }

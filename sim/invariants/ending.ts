@@ -49,12 +49,12 @@ function findUnreportedOutage(
     const { title, node } = world.guests.find(vmid) ?? {};
     if (title === undefined || !isDown(states.get(vmid))) continue;
     const isReported =
-      after?.elsewhere.some((guest) => guest.vmid === vmid) === true ||
+      after?.displacedGuests.some((guest) => guest.vmid === vmid) === true ||
       // Reporting the node as unreachable covers all its guests.
-      after?.silent?.some((silent) => silent.node === node) === true ||
+      after?.unreachableNodes?.some((silent) => silent.node === node) === true ||
       // These two fields are free text, in which the guest must be named.
       left.some((text) => text.startsWith(`${title} `)) ||
-      new RegExp(`${title}(?!\\d)`).test(after?.unseen ?? '');
+      new RegExp(`${title}(?!\\d)`).test(after?.uncheckedReason ?? '');
     if (!isReported) return `${title} is not running`;
   }
   return undefined;

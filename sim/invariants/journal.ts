@@ -192,7 +192,8 @@ function isReportedAsUnstartable({ vmid }: SimGuest, { tasks }: World, journal: 
   // The final report lists every temporary change that is still open.
   const openKinds = new Set<TemporaryChange['kind']>();
   for (const { event } of journal) {
-    if (event.type === 'run.finished' && event.after?.elsewhere.some((guest) => guest.vmid === vmid && guest.stopped) === true) return true;
+    if (event.type === 'run.finished' && event.after?.displacedGuests.some((guest) => guest.vmid === vmid && guest.stopped) === true)
+      return true;
     if (!('change' in event && 'vmid' in event.change && event.change.vmid === vmid)) continue;
     if (event.type === 'change.made') openKinds.add(event.change.kind);
     else openKinds.delete(event.change.kind);

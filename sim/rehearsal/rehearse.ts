@@ -125,7 +125,7 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
     rehearsed,
     problems:
       real === undefined && fail.length === 0
-        ? problems.filter((text) => !rehearsed.broken.includes(text) && !rehearsed.unstruck.includes(text))
+        ? problems.filter((text) => !rehearsed.broken.includes(text) && !rehearsed.notInjected.includes(text))
         : [],
     ...(every && !blocked ? { singleFaults: await rehearseEverySingleFault(scenario, config, plan, worlds, options, onPart) } : {}),
     ...(real === undefined ? {} : getReportTimes(real, startMs)),
@@ -208,7 +208,7 @@ function buildBlockedRehearsal({ findings }: DiscoveryWithPlan): RehearsalResult
     margins: [],
     turns: [],
     broken: [],
-    unstruck: [],
+    notInjected: [],
     guestsDown: [],
     tookMs: 0,
   };

@@ -139,7 +139,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
       margins,
       turns: state === undefined ? [] : listTurns(state),
       broken: rehearsal.brokenInvariants,
-      unstruck: rehearsal.unfiredTriggers,
+      notInjected: rehearsal.unfiredTriggers,
       guestsDown: listGuestsDown(rehearsal.world),
       tookMs: rehearsal.tookMs,
     },

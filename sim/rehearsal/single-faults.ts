@@ -153,7 +153,7 @@ async function rehearseTurn(
       { ...runOptions, replayCache },
     );
     // A fault in a step that was skipped never happens, so it has no outcome.
-    if (rehearsed.unstruck.length > 0 && rehearsed.broken.length === 0) continue;
+    if (rehearsed.notInjected.length > 0 && rehearsed.broken.length === 0) continue;
     // The reduced copy lacks most guests, so their locations are taken from the fault-free rehearsal.
     const guestsDown = worlds.runningOn(powerless, requested.step) ?? rehearsed.guestsDown;
     outcomes.push({ ...fault, end: rehearsed.end, broken: rehearsed.broken, guestsDown });

@@ -3,7 +3,7 @@ import type { NodePlan } from '../../src/model/plan/plan.ts';
 import type { InjectedFaultOutcome } from '../../src/model/run/rehearsal.ts';
 import type { GuestKindSample } from './sample-guests.ts';
 
-export type FaultToTry = Pick<InjectedFaultOutcome, 'words' | 'who' | 'fault' | 'struck' | 'node' | 'step'>;
+export type FaultToTry = Pick<InjectedFaultOutcome, 'words' | 'who' | 'fault' | 'injection' | 'node' | 'step'>;
 
 /** The other nodes that are made to fail while a node reboots: the one that runs proxroll and one more. */
 export interface FaultPeerNodes {
@@ -21,12 +21,12 @@ export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean
   const shared = set.changes.length > 0 ? ['refresh', 'fetch'] : ['refresh'];
   const carrier = 'the node running proxroll';
   const who = own ? carrier : 'a node';
-  const fault = (words: string, what: string, step: string): FaultToTry => ({ words, who, fault: what, struck: node, node, step });
+  const fault = (words: string, what: string, step: string): FaultToTry => ({ words, who, fault: what, injection: node, node, step });
   const peer = (name: string, owner: string): FaultToTry => ({
     words: `${name} down at ${node}/reboot`,
     who: owner,
     fault: `loses power while ${own ? carrier : 'another'} reboots`,
-    struck: name,
+    injection: name,
     node,
     step: 'reboot',
   });
@@ -67,7 +67,7 @@ export function listGuestFaultsToTry({ vmid, node, lxc, ha, policy }: GuestKindS
     words: `guest ${vmid} ${word}`,
     who,
     fault: what,
-    struck: `${vmid}`,
+    injection: `${vmid}`,
     node,
     step: policy === 'shutdown' && steps.some(({ kind }) => kind === 'stop-guests') ? 'stop-guests' : 'drain',
   });

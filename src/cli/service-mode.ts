@@ -110,8 +110,8 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
   }
 }
 
-function formatSkippedMachines({ left: skipped }: Plan): string {
-  const withPendingWork = skipped.filter((skipped) => !isSkippedAsUpToDate(skipped));
+function formatSkippedMachines({ skippedMachines }: Plan): string {
+  const withPendingWork = skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
   return withPendingWork.length === 0
     ? 'no node has pending updates'
     : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');

@@ -96,7 +96,7 @@ function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
         wasPaused,
       ),
     listRefreshes: () => [],
-    plan: (cluster, config, only) => ({ ...nodes.plan(cluster, withAllExcluded(config, cluster), only), left: [] }),
+    plan: (cluster, config, only) => ({ ...nodes.plan(cluster, withAllExcluded(config, cluster), only), skippedMachines: [] }),
   };
 }
 
@@ -164,13 +164,13 @@ export interface MachineUndoPlan {
 
 export interface StagePlan {
   readonly machines: readonly PlannedMachine[];
-  readonly left: readonly SkippedMachine[];
+  readonly skippedMachines: readonly SkippedMachine[];
 }
 
 export interface PlannedMachine extends MachinePlan {
   /** The reason why the machine needs a restart, if it does. */
   readonly restart?: string;
-  /** The list of changes that the plan shows if the guest is restarted by its node's reboot. In that case it replaces the `gets` field. */
+  /** The list of changes that the plan shows if the guest is restarted by its node's reboot. It then replaces `plannedWork`. */
   readonly getsWithNode?: readonly string[];
   /** True if the guest is rolled back automatically when its upgrade breaks it. */
   readonly mayRollBack?: true;

@@ -100,17 +100,17 @@ export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[]
  */
 export function findUncleanPlacementGroups({
   unsettledPgs,
-  heals,
+  isRecovering,
   checks,
   flags = [],
-}: Pick<PresentCephFacts, 'unsettledPgs' | 'heals' | 'checks' | 'flags'>): CephProblem | undefined {
+}: Pick<PresentCephFacts, 'unsettledPgs' | 'isRecovering' | 'checks' | 'flags'>): CephProblem | undefined {
   if (unsettledPgs === 0) return undefined;
   const groups = `${pluralize(unsettledPgs, 'placement group')} ${unsettledPgs === 1 ? 'is' : 'are'} not active+clean`;
   const brake = flags.find((flag) => recoveryBlockingFlags.includes(flag));
   const problem = { headline: 'Ceph is not clean', evidence: groups, endangers: ['stop-osds'] } as const;
   if (brake !== undefined) return { ...problem, advice: `let Ceph finish moving data: ceph osd unset ${brake}` };
   // Peering placement groups count as recovering, unless Ceph raises PG_AVAILABILITY, which shows that they are stuck.
-  if (heals !== true || checks.includes('PG_AVAILABILITY'))
+  if (isRecovering !== true || checks.includes('PG_AVAILABILITY'))
     return { ...problem, advice: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
   return {
     ...problem,

@@ -52,11 +52,11 @@ export function listDownNodesAndGuests(
   changes: readonly TemporaryChange[],
 ): readonly HealthProblem[] {
   const stoppedByRun = changes.flatMap((change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.title] : []));
-  const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
+  const foundStopped = (after?.displacedGuests ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
   return [
-    ...(after?.silent ?? []).map(({ node }) => ({ subject: node, problem: 'it does not answer' })),
+    ...(after?.unreachableNodes ?? []).map(({ node }) => ({ subject: node, problem: 'it does not answer' })),
     ...[...new Set([...stoppedByRun, ...foundStopped])].map((subject) => ({ subject, problem: 'it is stopped or shutting down' })),
-    ...(after?.unseen === undefined ? [] : [{ subject: 'cluster', problem: 'some guests could not be checked' }]),
+    ...(after?.uncheckedReason === undefined ? [] : [{ subject: 'cluster', problem: 'some guests could not be checked' }]),
   ];
 }
 

@@ -23,7 +23,7 @@ interface PlanWithFindings {
 export async function flagStalePackageLists({ ports, config }: Runtime, planned: PlanWithFindings): Promise<PlanWithFindings> {
   const { cluster, plan, findings } = planned;
   const withoutUpdates = new Set([
-    ...plan.left.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
+    ...plan.skippedMachines.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
     ...(plan.machines ?? []).filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine)).map(({ node }) => node),
   ]);
   if (withoutUpdates.size === 0) return planned;
@@ -40,9 +40,9 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
   );
   const stale = new Map(checked.flat());
   const advice = 'refresh the lists: proxroll updates --refresh';
-  const left = plan.left.map((skipped) => {
+  const skippedMachines = plan.skippedMachines.map((skipped) => {
     const why = isSkippedAsUpToDate(skipped) ? stale.get(skipped.subject) : undefined;
-    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, lift: advice };
+    return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, remedy: advice };
   });
   const warnings = [...stale].map(([subject, evidence]): Finding => ({
     check: 'packages',
@@ -52,5 +52,5 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     evidence,
     advice,
   }));
-  return { cluster, plan: { ...plan, left }, findings: [...findings, ...warnings] };
+  return { cluster, plan: { ...plan, skippedMachines }, findings: [...findings, ...warnings] };
 }

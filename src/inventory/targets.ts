@@ -27,7 +27,9 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
     skipGuestsWithoutBackup(select(config, cluster), config, cluster),
   );
   const selected = new Map(selections.flatMap(({ machines }) => machines.map((machine) => [machine.title, machine] as const)));
-  const skipped = new Map(selections.flatMap(({ left }) => left.map(({ subject, ...reason }) => [subject, reason] as const)));
+  const skipped = new Map(
+    selections.flatMap(({ skippedMachines }) => skippedMachines.map(({ subject, ...reason }) => [subject, reason] as const)),
+  );
   const guests = cluster.guests.known ? cluster.guests.value : [];
   const guestTitles = new Set(guests.map(formatGuestTitle));
   const toTarget = (row: InventoryRow, machine: MachineToPatch): InventoryTarget => ({
@@ -69,7 +71,7 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
 
 const notEnrolledReason: SkipReason = {
   why: 'it is not enrolled for patching',
-  lift: 'to see what to add to the configuration, run: proxroll guests',
+  remedy: 'to see what to add to the configuration, run: proxroll guests',
 };
 
 function buildMachineRow(name: string): InventoryRow {
@@ -84,5 +86,5 @@ function listWithoutContact(row: InventoryRow, reason: SkipReason): InventoryTar
  * Adds the reason why a run would skip the machine. If the row already has a reason, that reason is kept, because a run would report it.
  */
 export function addSkipReason(row: InventoryRow, reason: SkipReason | undefined): InventoryRow {
-  return reason === undefined ? row : { skipReason: { why: reason.why, ...omitUndefined({ fix: reason.lift }) }, ...row };
+  return reason === undefined ? row : { skipReason: { why: reason.why, ...omitUndefined({ fix: reason.remedy }) }, ...row };
 }

@@ -312,7 +312,7 @@ function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (k
 
 function formatPlanOrder(plan: Plan): string {
   const order = [...plan.nodePlans, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
-  return `${order.length === 0 ? describeEmptyPlan(plan) : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
+  return `${order.length === 0 ? describeEmptyPlan(plan) : order.join(', then ')}${plan.skippedMachines.length === 0 ? '' : `; not planned: ${plan.skippedMachines.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
 }
 
 function info(text: string): RunLogLine {

@@ -11,15 +11,7 @@
  * - `page`: the web UI.
  * - `wish`: a request to pause or cancel, or an action of the web UI. `told` says that the request was delivered.
  * - `whole`: dpkg was in a clean state, or a journal is intact.
- * - `left`: skipped machines, or work that remains. `lift` is how to stop a machine from being skipped.
- * - `gets`: what a plan does to a machine.
- * - `unheard`: why a node has had no contact with its cluster.
- * - `room`: the capacity of a storage.
- * - `heals`: Ceph is recovering by itself.
- * - `elsewhere`, `silent`, `unseen`: displaced guests, unreachable nodes, and why guests could not be checked.
- * - `word`: the short status of a machine in a report.
- * - `legs`: the moves, stops and starts of a guest.
- * - `struck`, `unstruck`: the faults that a rehearsal did or did not inject.
+ * - `left`: the work that remains on a machine.
  */
 import type { JournalEntry, RunEvent } from './run/event.ts';
 
@@ -36,6 +28,19 @@ export const storedNames = {
   headline: 'what',
   evidence: 'seen',
   advice: 'next',
+  skippedMachines: 'left',
+  remedy: 'lift',
+  plannedWork: 'gets',
+  noContactReason: 'unheard',
+  capacity: 'room',
+  isRecovering: 'heals',
+  displacedGuests: 'elsewhere',
+  unreachableNodes: 'silent',
+  uncheckedReason: 'unseen',
+  label: 'word',
+  operations: 'legs',
+  injection: 'struck',
+  notInjected: 'unstruck',
 } as const;
 
 const storedEventTypes = { 'change.made': 'loan.taken', 'change.reverted': 'loan.returned' } as const;
@@ -53,10 +58,14 @@ interface Layout {
 export const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMessages: true } as const;
 const finding = { headline: true, evidence: true, advice: true } as const;
 const pause = { ...finding, acceptable: finding } as const;
+const postRunCheck = { displacedGuests: true, unreachableNodes: true, uncheckedReason: true } as const;
+const skipReason = { remedy: true } as const;
 const rehearsalOutcome = { ...finding, findings: finding } as const;
 
 export const planLayout = {
   nodePlans: { guests: { method: true } },
+  machines: { plannedWork: true },
+  skippedMachines: skipReason,
 } as const;
 
 export const savedPlanLayout = {
@@ -69,8 +78,11 @@ export const lastStartLayout = { findings: finding } as const;
 export const clusterStateLayout = {
   membership: {
     quorum: { value: { qdevice: { evidence: true } } },
+    noContactReason: true,
   },
   nodes: { host: { facts: { zfs: { value: { pools: { evidence: true } } } } } },
+  ceph: { value: { isRecovering: true } },
+  storages: { value: { capacity: true } },
 } as const;
 
 /** The answers of the privileged helper to the web UI. The two processes may belong to different releases during an upgrade. */
@@ -80,6 +92,7 @@ export const runStatusLayout = {
   temporaryChanges: temporaryChangeLayout,
   paused: pause,
   warnings: finding,
+  nodes: { plannedWork: true },
 } as const;
 
 export const runReportLayout = {
@@ -90,15 +103,22 @@ export const runReportLayout = {
   findings: finding,
   warnings: finding,
   accepted: finding,
+  nodes: { plannedWork: true, result: { label: true } },
+  skippedMachines: skipReason,
+  skippedUpdates: skipReason,
+  guests: { operations: true },
+  after: postRunCheck,
 } as const;
 
 export const rehearsalLayout = {
   plan: planLayout,
   findings: finding,
   end: rehearsalOutcome,
+  notInjected: true,
   singleFaults: {
     outcomes: {
       end: rehearsalOutcome,
+      injection: true,
     },
   },
 } as const;
@@ -110,6 +130,9 @@ export const commandOutputLayout = {
   lastStart: lastStartLayout,
   plan: planLayout,
   findings: finding,
+  ...skipReason,
+  reasons: skipReason,
+  silent: skipReason,
 } as const;
 
 const eventLayout = {
@@ -118,6 +141,7 @@ const eventLayout = {
   ...pause,
   findings: finding,
   accepted: finding,
+  after: postRunCheck,
 } as const;
 
 type PlainName = keyof typeof storedNames;

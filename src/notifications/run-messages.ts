@@ -267,7 +267,7 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
 }
 
 function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
-  const { nodePlans = [], machines = [], left = [] } = state.plan ?? {};
+  const { nodePlans = [], machines = [], skippedMachines = [] } = state.plan ?? {};
   const nodes = nodePlans.map(({ node, steps, set, rebootReasons, note }): NameValuePair => {
     const cephDaemons = listPlannedCephRestarts(steps);
     const security = countSecurityUpdates(set);
@@ -282,7 +282,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
       ].join('; '),
     ];
   });
-  const order = [...nodes, ...machines.map(({ node, gets }): NameValuePair => [node, gets.join('; ')])];
+  const order = [...nodes, ...machines.map(({ node, plannedWork }): NameValuePair => [node, plannedWork.join('; ')])];
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'started',
@@ -290,13 +290,12 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     outcome: `started: ${formatMachineCounts([...nodePlans, ...machines])}`,
     text: '',
     ...buildFullAndBriefNotificationFacts(
-      [...order, ...left.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
+      [...order, ...skippedMachines.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
       [
         ...mergeNotificationFactsByValue(order),
-        ...mergeNotificationFactsByValue(left.map(({ subject, why }): NameValuePair => [subject, why])).map(([who, why]): NameValuePair => [
-          `not planned: ${who}`,
-          why,
-        ]),
+        ...mergeNotificationFactsByValue(skippedMachines.map(({ subject, why }): NameValuePair => [subject, why])).map(
+          ([who, why]): NameValuePair => [`not planned: ${who}`, why],
+        ),
       ],
     ),
   };
@@ -332,7 +331,7 @@ function buildResumedRebootMessage(state: RunState, atMs: number): NotificationM
 function summarizeSkipped({ plan, nodesDone, manualNode }: RunState): readonly string[] {
   if (manualNode !== undefined) return [];
   const names = new Set([
-    ...(plan?.left ?? []).flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject])),
+    ...(plan?.skippedMachines ?? []).flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject])),
     ...nodesDone.flatMap((done) => (done.failed !== true && wasMachineSkippedOrFailed(done) ? [done.node] : [])),
   ]);
   return names.size === 0 ? [] : [`${names.size > 2 ? names.size : formatList([...names])} skipped`];

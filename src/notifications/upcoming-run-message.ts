@@ -86,7 +86,7 @@ export function buildUpcomingRunNotification(
 
 function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly NameValuePair[] {
   const { nodePlans, machines = [] } = plan;
-  const skipped = plan.left.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
+  const skipped = plan.skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
   const restarted = machines.filter(({ steps }) =>
     steps.some(({ kind, guest }) => getStepKindWithoutStage(kind) === 'restart' && guest === undefined),
   );

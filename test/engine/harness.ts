@@ -90,7 +90,11 @@ export class EngineHarness {
     const recorder: ShellHooks = {
       before: ({ host, commands }) => void this.commands.push(...commands.map(({ argv }) => `${host}: ${argv.join(' ')}`)),
     };
-    const testStage: MachinePatchStage = { name: 'test', steps: this.#handlers, plan: () => Promise.resolve({ machines: [], left: [] }) };
+    const testStage: MachinePatchStage = {
+      name: 'test',
+      steps: this.#handlers,
+      plan: () => Promise.resolve({ machines: [], skippedMachines: [] }),
+    };
     this.runtime = {
       ports: {
         shell: createSimShell(world, { ownNode, hooks: [recorder, this.faults] }),

@@ -7,7 +7,7 @@ const drained: UnfinishedRun = {
   phase: 'paused',
   paused: { code: 'node.drained' },
   drainedNode: 'pve2',
-  plan: { takenAtMs: 0, nodePlans: [], left: [], manualNode: 'pve2' },
+  plan: { takenAtMs: 0, nodePlans: [], skippedMachines: [], manualNode: 'pve2' },
 };
 
 const cases: readonly (readonly [title: string, trigger: RunTrigger, run: Partial<UnfinishedRun>, verdict: string])[] = [

@@ -121,7 +121,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<PresentCephFacts>, Req
   'rebalancing at the start': [rebalancing, { moment: 'start' }, `warning, passes: ${onePg}`],
   'rebalancing at the start of a run that stops no OSD': [rebalancing, { moment: 'start', nodes: [] }, `warning: ${onePg}`],
   'rebalancing in the last check': [rebalancing, { moment: 'last-check' }],
-  'a recovery in the last check': [{ unsettledPgs: 1, heals: true }, { moment: 'last-check' }, `blocker, passes: ${onePg}`],
+  'a recovery in the last check': [{ unsettledPgs: 1, isRecovering: true }, { moment: 'last-check' }, `blocker, passes: ${onePg}`],
   'unclean placement groups that do not heal, at the start': [{ unsettledPgs: 1 }, { moment: 'start' }, `blocker: ${onePg}`],
   'rebalancing under norebalance': [{ ...rebalancing, flags: ['norebalance'] }, {}, 'warning: norebalance', `blocker: ${onePg}`],
   'rebalancing under noout': [{ ...rebalancing, flags: ['noout'] }, {}, 'warning: noout', `blocker, passes: ${onePg}`],
@@ -171,7 +171,7 @@ test('falls back on the counts and codes if the OSD map is missing', () => {
   const ceph = knownValue<PresentCephFacts>({
     kind: 'present',
     ...warning('OSDMAP_FLAGS', 'OSD_FLAGS'),
-    ...{ osds: 6, osdsUp: 4, unsettledPgs: 1, heals: true, osdsByHost: {}, nooutHosts: [] },
+    ...{ osds: 6, osdsUp: 4, unsettledPgs: 1, isRecovering: true, osdsByHost: {}, nooutHosts: [] },
   });
   assert.deepEqual(summarise({}, { ...newRelease, ceph }), [
     'blocker: 4 of 6 are up',

@@ -65,9 +65,12 @@ test('lists unresponsive nodes, stopped guests and unknown guests as outages, ea
     { kind: 'ha-stopped', ...changeFor(102), requested: 'started' },
     { kind: 'guest-moved', ...changeFor(103), to: 'pve2' },
   ];
-  const elsewhere = [{ ...found(101), stopped: true }, found(103), { ...found(104), stopped: true }] as const;
+  const displacedGuests = [{ ...found(101), stopped: true }, found(103), { ...found(104), stopped: true }] as const;
   assert.deepEqual(
-    listDownNodesAndGuests({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, temporaryChanges),
+    listDownNodesAndGuests(
+      { displacedGuests, oldQemu: [], unreachableNodes: [{ node: 'pve3', why: 'timeout' }], uncheckedReason: 'timeout' },
+      temporaryChanges,
+    ),
     [
       { subject: 'pve3', problem: 'it does not answer' },
       { subject: 'vm 101', problem: 'it is stopped or shutting down' },
@@ -79,7 +82,7 @@ test('lists unresponsive nodes, stopped guests and unknown guests as outages, ea
 });
 
 test('a guest that runs on another node is no outage', () => {
-  assert.deepEqual(listDownNodesAndGuests({ elsewhere: [found(103)], oldQemu: [] }, []), []);
+  assert.deepEqual(listDownNodesAndGuests({ displacedGuests: [found(103)], oldQemu: [] }, []), []);
   assert.deepEqual(listDownNodesAndGuests(undefined, []), []);
 });
 

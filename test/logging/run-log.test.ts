@@ -73,7 +73,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       {
         type: 'plan.revised',
-        plan: { takenAtMs: 0, nodePlans: [], left: [] },
+        plan: { takenAtMs: 0, nodePlans: [], skippedMachines: [] },
         added: ['pve2: is rebooted', 'pve2: shuts down vm 101 (db)'],
       },
       'info',
@@ -104,7 +104,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
   ],
   'plan.made': [
     [{ type: 'plan.made', plan }, 'info', 'plan: pve2, then pve1; not planned: pve3 (nothing pending, no reboot due)'],
-    [{ type: 'plan.made', plan: { ...plan, nodePlans: [], left: [] } }, 'info', 'plan: nothing to do'],
+    [{ type: 'plan.made', plan: { ...plan, nodePlans: [], skippedMachines: [] } }, 'info', 'plan: nothing to do'],
   ],
   'step.started': [
     [
@@ -270,7 +270,7 @@ for (const [type, rows] of Object.entries(cases))
 const down = { vmid: 300, title: 'vm 300', on: 'pve3', planned: 'pve2', why: 'it does not run there; see: ha-manager status' };
 const ends: readonly (readonly [level: RunLogLevel, what: string, event: Extract<RunEvent, { type: 'run.finished' }>])[] = [
   ['info', 'only nodes are left', { type: 'run.finished', patched: [], left: ['pve3: nothing pending'] }],
-  ['warning', 'a guest is down', { type: 'run.finished', patched: [], left: [], after: { elsewhere: [down], oldQemu: [] } }],
+  ['warning', 'a guest is down', { type: 'run.finished', patched: [], left: [], after: { displacedGuests: [down], oldQemu: [] } }],
 ];
 for (const [level, what, event] of ends)
   test(`logs the end of a run where ${what} at level ${level}`, () => {

@@ -49,6 +49,7 @@ test('writes every event of every release back as it was read', () => {
     assert.doesNotMatch(JSON.stringify(translated), /"(loan|sake|doors|told)":|"type":"loan/);
     assert.doesNotMatch(JSON.stringify(translated), /"(tracks|way)":/);
     assert.doesNotMatch(JSON.stringify(translated), /"(seen|next)":/);
+    assert.doesNotMatch(JSON.stringify(translated), /"(lift|gets|elsewhere|unseen)":/);
     assert.equal(JSON.stringify(toStoredEvent(translated)), JSON.stringify(event));
   }
 });

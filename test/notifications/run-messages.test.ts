@@ -30,7 +30,7 @@ test("by default notifies root of the end, failures first, but not of the start 
     402,
     { type: 'node.done', node: 'ct 111 (shop)', stage: 'guests', packages: 0, rebooted: false, failed: true, left },
   ];
-  const machines = [{ stage: 'guests', node: 'ct 111 (shop)', steps: [], gets: ['3 packages'] }];
+  const machines = [{ stage: 'guests', node: 'ct 111 (shop)', steps: [], plannedWork: ['3 packages'] }];
   const reported = [...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)].map(([seconds, event]): TimedEvent => [
     seconds,
     event.type === 'plan.made' ? { ...event, plan: { ...event.plan, machines } } : event,
@@ -42,7 +42,7 @@ test("by default notifies root of the end, failures first, but not of the start 
 test('names skipped machines in the subject of the final message', () => {
   const reported = untilFinished.map(([seconds, event]): TimedEvent => {
     if (event.type !== 'plan.made') return [seconds, event];
-    return [seconds, { ...event, plan: { ...event.plan, left: [{ subject: 'nas', why: 'cannot connect: no route to host' }] } }];
+    return [seconds, { ...event, plan: { ...event.plan, skippedMachines: [{ subject: 'nas', why: 'cannot connect: no route to host' }] } }];
   });
   assert.equal(received(reported).at(-1), 'warning finished | 2 nodes patched, nas skipped, 1 warning (homelab)');
 });
@@ -203,7 +203,7 @@ test('sends no urgent alert for a requested pause', () => {
 test('notifies only at the end when the plan is empty', () => {
   const empty: readonly TimedEvent[] = [
     ...untilFinished.slice(0, 1),
-    [1, { type: 'plan.made', plan: { takenAtMs: 0, nodePlans: [], left: [] } }],
+    [1, { type: 'plan.made', plan: { takenAtMs: 0, nodePlans: [], skippedMachines: [] } }],
     [2, { type: 'run.finished', patched: [], left: [] }],
   ];
   assert.deepEqual(received(empty), ['info finished | nothing to do (homelab)']);

@@ -21,8 +21,8 @@ const ofAGuest = (word: string) => ({
 const coming: Plan = {
   ...plan,
   nodePlans: [track('pve2', { guests, steps })],
-  machines: [{ stage: 'guests', node: 'ct 200 (web)', gets: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
-  left: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
+  machines: [{ stage: 'guests', node: 'ct 200 (web)', plannedWork: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
+  skippedMachines: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
 };
 const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: readonly Finding[] = []) =>
   buildUpcomingRunNotification({ cluster: 'homelab', host: 'pve1' }, 0, { startsMs: beganAtMs, plan: coming, findings, earlier });

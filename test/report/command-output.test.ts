@@ -144,7 +144,7 @@ test('logs a finding as one line at the level of its severity', () => {
 test('shows soft reboots in a plan, the normal reboot time, and why the others are normal', () => {
   const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
   const restarts = (steps: NodePlan['steps'], earlier: readonly RunState[] = []) =>
-    formatPlan({ ...plan, nodePlans: [{ ...track('pve2'), steps }], left: [] }, plain, earlier);
+    formatPlan({ ...plan, nodePlans: [{ ...track('pve2'), steps }], skippedMachines: [] }, plain, earlier);
   assert.match(restarts([{ ...reboot, by: 'soft' }]), /\n +as a soft reboot\n/);
   assert.match(
     restarts([{ ...reboot, by: 'soft' }], [toRunState(untilFinished)]),
@@ -156,7 +156,7 @@ test('shows soft reboots in a plan, the normal reboot time, and why the others a
 
 test('shows the order, packages, affected guests, reboots and exclusions of a plan', () => {
   assert.equal(
-    formatPlan({ ...plan, left: [...plan.left, { subject: 'pve4', why: 'on hold: new disk' }] }, plain),
+    formatPlan({ ...plan, skippedMachines: [...plan.skippedMachines, { subject: 'pve4', why: 'on hold: new disk' }] }, plain),
     lines(`
     nodes, one at a time
       pve2    2 packages, 1 of them security
@@ -214,7 +214,12 @@ test('names a guest that is stopped because its disks are on a machine', () => {
     { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', node: 'nas', why: '', awaited: '', dependants: [shop] },
   ] as const;
   const text = formatPlan(
-    { takenAtMs: 0, nodePlans: [], machines: [{ stage: 'machines', node: 'nas', steps, gets: ['2 packages'] }], left: [] },
+    {
+      takenAtMs: 0,
+      nodePlans: [],
+      machines: [{ stage: 'machines', node: 'nas', steps, plannedWork: ['2 packages'] }],
+      skippedMachines: [],
+    },
     plain,
   );
   assert.match(text, /^ {2}nas +2 packages; stopped during the update: vm 140 \(shop\)$/m);

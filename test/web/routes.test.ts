@@ -101,7 +101,7 @@ test('escapes external names wherever they are shown', async () => {
     const received = toJournalEntries([[0, { ...first, cluster: evil } as typeof first], ...story.slice(1)]);
     const text = JSON.stringify(received).replaceAll('vm 101 (db)', `vm 101 (${evil})`).replaceAll('look at the console', evil);
     await on(JSON.parse(text) as JournalEntry[], async ({ get, store, now }) => {
-      await savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: evil, why: evil }] }, [
+      await savePlanByDigest(store, { ...plan, takenAtMs: now(), skippedMachines: [{ subject: evil, why: evil }] }, [
         { check: evil, severity: 'blocker', subject: evil, headline: evil, evidence: evil, advice: evil },
       ]);
       for (const path of ['/', '/plan', '/runs', '/runs/20261122-0400-3fa9']) {

@@ -34,7 +34,7 @@ async function savePlan({ store, now }: Answering): Promise<string> {
     evidence: freeText,
     advice: freeText,
   } as const;
-  return savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: freeText, why: freeText }] }, [finding]);
+  return savePlanByDigest(store, { ...plan, takenAtMs: now(), skippedMachines: [{ subject: freeText, why: freeText }] }, [finding]);
 }
 
 /** Reads the live stream until `onEvent` aborts it or the page ends it. */

@@ -12,10 +12,10 @@ type TlsParts = Pick<OsSpec, 'authority' | 'tls' | 'manager'>;
 const dayMs = 86_400_000;
 
 /** Removes skipped certificates from the configuration, because the copy cannot reproduce why they were skipped. */
-export function omitSkippedCertificates(config: Config, { machines = [], left }: Plan): Config {
+export function omitSkippedCertificates(config: Config, { machines = [], skippedMachines }: Plan): Config {
   const stays = (name: string): boolean =>
     machines.some(({ steps }) => steps.some(({ certificate }) => certificate === name)) ||
-    left.some((skipped) => skipped.subject === `certificate ${name}` && isSkippedAsUpToDate(skipped));
+    skippedMachines.some((skipped) => skipped.subject === `certificate ${name}` && isSkippedAsUpToDate(skipped));
   return { ...config, certificates: Object.fromEntries(Object.entries(config.certificates).filter(([name]) => stays(name))) };
 }
 

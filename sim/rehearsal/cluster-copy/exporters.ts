@@ -50,7 +50,7 @@ export function addExportersToWorld(world: WorldSpec, plan: Plan, config: Config
 function getExporterPlanStatus(
   kind: string,
   target: string,
-  { machines = [], left }: Plan,
+  { machines = [], skippedMachines }: Plan,
   config: Config,
 ): 'planned' | 'settled' | 'left' {
   const machine = listConfiguredMachines(config).find(([name]) => name === target)?.[1];
@@ -58,5 +58,5 @@ function getExporterPlanStatus(
   const matchesTitle = (title: string): boolean =>
     title === `${kind} exporter on ${target}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
   if (machines.some(({ node }) => matchesTitle(node))) return 'planned';
-  return left.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'settled' : 'left';
+  return skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'settled' : 'left';
 }

@@ -93,8 +93,8 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
   if (kernel !== undefined && !kernel.installed.includes(kernel.running))
     missing(`${name}: the fact that its running kernel ${kernel.running} is no longer installed`);
   const inactiveUnits = Object.entries(services).filter(([unit, state]) => state !== 'active' && unit !== 'corosync');
-  const localUsage = context.storages.flatMap(({ storage, shared, room }) =>
-    shared || room === undefined ? [] : [[storage, room] as const],
+  const localUsage = context.storages.flatMap(({ storage, shared, capacity }) =>
+    shared || capacity === undefined ? [] : [[storage, capacity] as const],
   );
   const unavailableStorages = context.storages.filter((row) => !row.available).map((row) => row.storage);
   return {

@@ -17,10 +17,11 @@ import { placeholderCveIds } from '../../packages/apt-state.ts';
 /** Machines that the plan skips get no operating system, so they are unreachable in the copy too. */
 export function addOperatingSystemsToWorld(
   world: WorldSpec,
-  { machines = [], left }: Plan,
+  { machines = [], skippedMachines }: Plan,
   config: Pick<Config, 'guests' | 'machines'>,
 ): WorldSpec {
-  const needsNoUpdate = (title: string): boolean => left.some((skipped) => isSkippedAsUpToDate(skipped) && skipped.subject === title);
+  const needsNoUpdate = (title: string): boolean =>
+    skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && skipped.subject === title);
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const [vmid, name] = [Number(id), spec.name ?? ''];
     if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];

@@ -37,9 +37,10 @@ function buildDeviceSpec(name: string, machinePlan: MachinePlan | undefined): Un
 }
 
 /** Removes skipped devices from the configuration, because the copy cannot reproduce why they were skipped. */
-export function omitSkippedDevices(config: Config, { machines = [], left }: Plan): Config {
+export function omitSkippedDevices(config: Config, { machines = [], skippedMachines }: Plan): Config {
   const stays = (name: string): boolean =>
-    machines.some(({ node }) => node === name) || left.some((skipped) => skipped.subject === name && isSkippedAsUpToDate(skipped));
+    machines.some(({ node }) => node === name) ||
+    skippedMachines.some((skipped) => skipped.subject === name && isSkippedAsUpToDate(skipped));
   const kept = Object.entries(config.machines).flatMap(([name, machine]): readonly (readonly [string, Config['machines'][string]])[] => {
     if (machine.kind !== 'unifi') return [[name, machine]];
     const devices = Object.fromEntries(Object.entries(machine.devices).filter(([, called]) => stays(called)));

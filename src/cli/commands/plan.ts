@@ -128,7 +128,7 @@ const comparablePlanSchema = z.looseObject({
       guests: z.array(z.looseObject({ title: z.string(), method: z.string() })),
     }),
   ),
-  left: z.array(z.object({ subject: z.string(), why: z.string() })),
+  skippedMachines: z.array(z.object({ subject: z.string(), why: z.string() })),
 });
 
 /** Returns `undefined` if the text is not the output of `proxroll plan --json`. */

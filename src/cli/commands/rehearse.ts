@@ -148,7 +148,7 @@ function summarizeProblems(problems: readonly string[], maxCount = 3): string {
   return `${problems.slice(0, maxCount).join('; ')}${omittedCount > 0 ? `; and ${omittedCount} more` : ''}`;
 }
 
-function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, singleFaults }: RehearsalReport): ExitCode {
+function getRehearsalExitCode({ rehearsed: { end, broken, notInjected }, problems, singleFaults }: RehearsalReport): ExitCode {
   const hasFailedSingleFault = singleFaults?.outcomes.some((outcome) => outcome.broken.length > 0 || outcome.end.kind === 'stuck') === true;
   if (broken.length > 0 || problems.length > 0 || hasFailedSingleFault) return Exit.bug;
   switch (end.kind) {
@@ -156,7 +156,7 @@ function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, 
     case 'goes-on':
     case 'nothing-to-do':
       // The command fails if a requested fault was never triggered, because the simulation then did not test that fault.
-      return unstruck.length === 0 ? Exit.ok : Exit.bug;
+      return notInjected.length === 0 ? Exit.ok : Exit.bug;
     case 'blocked':
       return Exit.blocked;
     case 'paused':

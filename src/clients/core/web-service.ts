@@ -104,7 +104,7 @@ export class WebServiceError extends Error {
 
 /** Converts the error of a web service, such as a UniFi controller, to the reason for skipping the machines that are managed through it. */
 export function webServiceErrorToSkipReason({ message, advice }: WebServiceError): SkipReason {
-  return { why: message, lift: advice === '' ? 'check that it is running and reachable from this node' : advice };
+  return { why: message, remedy: advice === '' ? 'check that it is running and reachable from this node' : advice };
 }
 
 /**

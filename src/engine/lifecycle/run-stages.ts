@@ -147,7 +147,7 @@ export async function buildFullPlan(
   const full: Plan = {
     ...plan,
     ...(others.machines.length === 0 ? {} : { machines: others.machines }),
-    left: [...[...plan.left, ...empty].map(shortenSkipReason), ...others.left],
+    skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
   const hooks = listPlannedHooks(full, cluster, config);
   return hooks.length === 0 ? full : { ...full, hooks };
@@ -164,19 +164,19 @@ async function planMachines(
   only: readonly string[],
   plan: Plan,
   isWanted: (machine: string) => boolean,
-): Promise<Required<Pick<Plan, 'machines' | 'left'>>> {
+): Promise<Required<Pick<Plan, 'machines' | 'skippedMachines'>>> {
   const { config } = runtime;
   // A run that only reboots installs nothing on other machines.
   const planned =
     only.length > 0 || config.upgrade === 'none' ? [] : await queryAllNonNodeStages(runtime, (stage) => stage.plan(runtime, cluster));
-  const results = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
+  const results = planned.map((result) => ('subject' in result ? { machines: [], skippedMachines: [result] } : result));
   const machines = results
     .flatMap((result) => result.machines)
     .filter(({ node }) => isWanted(node))
     .map((machine) => markMachineWithHooks(machine, plan, cluster, config));
   return {
     machines: markGuestsToPatchBeforeNodes(machines, plan).map((machine) => withDisruptedGuests(machine, plan, cluster, config)),
-    left: results.flatMap(({ left }) => left).map(shortenSkipReason),
+    skippedMachines: results.flatMap(({ skippedMachines }) => skippedMachines).map(shortenSkipReason),
   };
 }
 
@@ -225,7 +225,7 @@ function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): re
   return stages.later
     .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
     .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
-      return { subject: name, why: `none are configured; to see an example configuration, run: ${linesFrom}`, lift: linesFrom };
+      return { subject: name, why: `none are configured; to see an example configuration, run: ${linesFrom}`, remedy: linesFrom };
     });
 }
 
@@ -279,7 +279,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
     patched: nodesDone.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.node),
     left: [
       ...temporaryChanges.map(formatUnrevertedChange),
-      ...(plan?.left ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
+      ...(plan?.skippedMachines ?? []).filter((entry) => !isSkippedAsUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),

@@ -101,7 +101,7 @@ function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, Evacuati
   )
     return machinePlan;
   const obstacle = findSplitObstacle(planned, method);
-  if (obstacle === undefined) return { ...machinePlan, gets: getsWithNode ?? machinePlan.gets, beforeNodes: true, precheck };
+  if (obstacle === undefined) return { ...machinePlan, plannedWork: getsWithNode ?? machinePlan.plannedWork, beforeNodes: true, precheck };
   return hasStep(machinePlan, 'restart')
     ? withNote(machinePlan, `restarts twice (when its node reboots and after its own upgrade), because ${obstacle}`)
     : machinePlan;

@@ -101,7 +101,7 @@ async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, contex
 
 async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<string | undefined> {
   const skipReason = await runOrReturnSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
-  return typeof skipReason === 'object' ? `${skipReason.why}; next: ${skipReason.lift}` : skipReason;
+  return typeof skipReason === 'object' ? `${skipReason.why}; next: ${skipReason.remedy}` : skipReason;
 }
 
 function pickNextMachine(

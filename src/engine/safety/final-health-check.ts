@@ -26,7 +26,7 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
   const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs }, context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   return {
-    after: unresponsive.length === 0 ? after : { elsewhere: [], oldQemu: [], ...after, unresponsive },
+    after: unresponsive.length === 0 ? after : { displacedGuests: [], oldQemu: [], ...after, unresponsive },
     unhealthy: [...listDownNodesAndGuests(after, context.state().temporaryChanges), ...unresponsive],
   };
 }

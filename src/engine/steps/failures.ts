@@ -56,13 +56,13 @@ export async function runOrReturnSkipReason<T>(
   machine: string,
   runtime: Pick<Runtime, 'onBug'>,
   work: () => T | Promise<T>,
-): Promise<T | Required<Pick<SkipReason, 'why' | 'lift'>>> {
+): Promise<T | Required<Pick<SkipReason, 'why' | 'remedy'>>> {
   try {
     return await work();
   } catch (error) {
     if (affectsWholeRun(error)) throw error;
     const { headline, evidence, advice } = error instanceof PauseError ? error.reason : describeError(machine, error, runtime);
-    return { why: `${headline}: ${evidence}`, lift: advice };
+    return { why: `${headline}: ${evidence}`, remedy: advice };
   }
 }
 

@@ -18,7 +18,7 @@ export interface PresentCephFacts {
   /** The number of placement groups that are not active+clean or in a harmless variant of that state. */
   readonly unsettledPgs: number;
   /** True if all unsettled placement groups are recovering and nothing blocks their recovery. */
-  readonly heals?: true;
+  readonly isRecovering?: true;
   /** True if the unsettled placement groups are only moving to other OSDs, and have all their copies meanwhile. */
   readonly isOnlyRebalancing?: true;
   /**

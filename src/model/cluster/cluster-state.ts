@@ -86,7 +86,7 @@ export type ClusterMembership =
       /**
        * Set if the local node has had no contact with the cluster since booting. The value explains why the cluster's members are unknown.
        */
-      readonly unheard?: string;
+      readonly noContactReason?: string;
     };
 
 export interface QuorumFacts {
@@ -122,7 +122,7 @@ export interface StorageFacts {
   readonly available: boolean;
   readonly content: readonly string[];
   /** The storage's total and free space. It is undefined if the node has not reported them. */
-  readonly room?: { readonly totalBytes: number; readonly freeBytes: number };
+  readonly capacity?: { readonly totalBytes: number; readonly freeBytes: number };
 }
 
 /** A resource mapping: one name for a device or a folder on several nodes. */

@@ -35,9 +35,9 @@ export function buildPreRebootSummary(
   };
 }
 
-function formatStorageCapacity({ available, room }: StorageFacts): string {
+function formatStorageCapacity({ available, capacity }: StorageFacts): string {
   if (!available) return 'not available';
-  return room === undefined ? 'available' : formatFreeSpace(room);
+  return capacity === undefined ? 'available' : formatFreeSpace(capacity);
 }
 
 function formatFreeSpace({ freeBytes, totalBytes }: { readonly freeBytes: number; readonly totalBytes: number }): string {

@@ -117,8 +117,8 @@ function getDiskCapacity(
 ): QueryResult<DiskCapacity> | undefined {
   const row = storages.known ? indexStoragesByNode(storages.value).get(`${node}/${storage}`) : undefined;
   if (row?.available !== true) return undefined;
-  if (row.room === undefined) return unknownValue(`${node} does not report it`);
-  const { totalBytes, freeBytes } = row.room;
+  if (row.capacity === undefined) return unknownValue(`${node} does not report it`);
+  const { totalBytes, freeBytes } = row.capacity;
   const reservedBytes = nearlyFull === 'allow' ? 0 : Math.min(maxReservedBytes, totalBytes * reservedShare);
   const incomingBytes = copying[`${node}/${storage}`] ?? 0;
   const notes = [

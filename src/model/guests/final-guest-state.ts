@@ -4,15 +4,15 @@ import type { TemporaryChange } from '../run/temporary-change.ts';
 
 export interface PostRunGuestCheck {
   /** The guests that are not on their planned node, or that were running before the run and are stopped now. */
-  readonly elsewhere: readonly GuestInUnexpectedState[];
+  readonly displacedGuests: readonly GuestInUnexpectedState[];
   /** VMs that started before QEMU was upgraded. */
   readonly oldQemu: readonly { readonly vmid: number; readonly title: string; readonly on: string }[];
   /** The nodes that are unreachable at the end of the run. */
-  readonly silent?: readonly { readonly node: string; readonly why: string }[];
+  readonly unreachableNodes?: readonly { readonly node: string; readonly why: string }[];
   /** The machines that are not known to be down, but fail a probe that they passed before the run. */
   readonly unresponsive?: readonly HealthProblem[];
   /** The reason why some guests could not be checked. */
-  readonly unseen?: string;
+  readonly uncheckedReason?: string;
 }
 
 export interface GuestInUnexpectedState {
@@ -43,16 +43,16 @@ function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpectedSta
  * Lists the problems that need attention. Guests with an unreverted temporary change are omitted, because those are reported separately.
  */
 export function listPostRunGuestProblems(
-  { elsewhere, silent = [], unresponsive = [], unseen }: PostRunGuestCheck,
+  { displacedGuests, unreachableNodes = [], unresponsive = [], uncheckedReason }: PostRunGuestCheck,
   changes: readonly TemporaryChange[],
 ): readonly string[] {
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
-  const displaced = elsewhere.filter((guest) => !reportedVmids.has(guest.vmid) && !needsNoAction(guest));
+  const displaced = displacedGuests.filter((guest) => !reportedVmids.has(guest.vmid) && !needsNoAction(guest));
   return [
     ...displaced.map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`),
-    ...silent.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
+    ...unreachableNodes.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
     ...unresponsive.map(formatHealthProblem),
-    ...(unseen === undefined ? [] : [`some guests could not be checked: ${unseen}`]),
+    ...(uncheckedReason === undefined ? [] : [`some guests could not be checked: ${uncheckedReason}`]),
   ];
 }
 
@@ -61,8 +61,8 @@ export function formatUnreachableNode(why: string): string {
 }
 
 /** Lists informational notes about guests after a run: guests that are elsewhere for a good reason, and VMs that still run the old QEMU. */
-export function listPostRunGuestNotices({ elsewhere, oldQemu }: PostRunGuestCheck): readonly string[] {
-  const displaced = elsewhere.filter(needsNoAction).map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`);
+export function listPostRunGuestNotices({ displacedGuests, oldQemu }: PostRunGuestCheck): readonly string[] {
+  const displaced = displacedGuests.filter(needsNoAction).map((guest) => `${guest.title} is ${formatUnexpectedGuestState(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
   return [...displaced, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }

@@ -258,7 +258,7 @@ export interface GuestListRow extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' 
   /** Why the guest's package lists may hide updates. If it is set, the counts are lower bounds and are missing instead of 0. */
   readonly stale?: string;
   readonly patchedAtMs?: number;
-  /** Why the guest would not be patched. The `lift` field below tells the user how to get it patched. */
+  /** Why the guest would not be patched. The `remedy` field below tells the user how to get it patched. */
   readonly why?: string;
-  readonly lift?: string;
+  readonly remedy?: string;
 }

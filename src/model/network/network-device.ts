@@ -99,5 +99,5 @@ export interface NetworkDeviceListRow extends Pick<NetworkDevice, 'mac' | 'name'
 export interface UnreachableNetworkController {
   readonly controller: string;
   readonly why: string;
-  readonly lift?: string;
+  readonly remedy?: string;
 }

@@ -40,7 +40,7 @@ interface PlanFact {
 
 type MachineFact = Omit<PlanFact, 'about'>;
 
-function listPlanFacts({ nodePlans, machines = [], left, hooks = [] }: Plan): readonly PlanFact[] {
+function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [] }: Plan): readonly PlanFact[] {
   const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     { about: 'order', data: ['order', order], what: order.join(', ') },
@@ -52,7 +52,12 @@ function listPlanFacts({ nodePlans, machines = [], left, hooks = [] }: Plan): re
       what: describePlannedHook(hook),
     })),
     // The reason for skipping a machine is not hashed, because an unreachable machine may fail with a different error each time.
-    ...left.map(({ subject, why }) => ({ about: subject, data: ['skipped'], what: `not planned: ${why}`, exactly: 'not planned' })),
+    ...skippedMachines.map(({ subject, why }) => ({
+      about: subject,
+      data: ['skipped'],
+      what: `not planned: ${why}`,
+      exactly: 'not planned',
+    })),
   ];
 }
 
@@ -93,11 +98,11 @@ function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFa
  * identifies the certificate and the steps show whether it is renewed.
  */
 function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
-  const { steps, gets, set } = machinePlan;
+  const { steps, plannedWork, set } = machinePlan;
   const { device, exporter } = steps[0] ?? {};
   return [
     createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind))),
-    ...(device === undefined ? [] : listDeviceFacts(device, gets)),
+    ...(device === undefined ? [] : listDeviceFacts(device, plannedWork)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
     ...listDisruptedGuests(machinePlan).map((guest) => ({ data: ['dependant', guest.title], what: describeGuestDisruption(guest) })),
     ...steps.flatMap(listUpdateCommandFacts),
@@ -125,11 +130,11 @@ function listPackageFacts({ changes, removals, keptBack }: PackageSet): readonly
   ].map((fact) => ({ ...fact, followsUpdates: true }));
 }
 
-function listDeviceFacts({ version, installedVersion, isAway }: NetworkDeviceRef, gets: readonly string[]): readonly MachineFact[] {
+function listDeviceFacts({ version, installedVersion, isAway }: NetworkDeviceRef, plannedWork: readonly string[]): readonly MachineFact[] {
   if (isAway === true) return [{ data: ['restart-over-ssh'], what: 'is restarted over SSH' }];
   if (version === undefined) return [];
-  // Plans saved by 0.3.0 and earlier lack `installedVersion`, so it is parsed from the description in `gets`.
-  const from = installedVersion ?? / instead of (\S+), with a restart/.exec(String(gets[0]))?.[1];
+  // Plans saved by 0.3.0 and earlier lack `installedVersion`, so it is parsed from the description in `plannedWork`.
+  const from = installedVersion ?? / instead of (\S+), with a restart/.exec(String(plannedWork[0]))?.[1];
   return [{ data: ['firmware', from, version], what: `firmware from ${from ?? 'an unknown version'} to ${version}`, followsUpdates: true }];
 }
 

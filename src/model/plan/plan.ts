@@ -12,7 +12,7 @@ export interface Plan {
   readonly nodePlans: readonly NodePlan[];
   /** The guests, devices and other machines that are not cluster nodes, in the order in which they are patched. */
   readonly machines?: readonly MachinePlan[];
-  readonly left: readonly SkippedMachine[];
+  readonly skippedMachines: readonly SkippedMachine[];
   /** A summary of the planned guest migrations. It is missing if no node is drained or the cluster has only one node. */
   readonly moves?: MigrationPlanSummary;
   /** The hooks that the run will call. The list is missing if there are none. */
@@ -68,7 +68,7 @@ export interface MachinePlan {
   readonly alone?: true;
   readonly hasHooks?: true;
   /** Phrases that describe the changes for display, such as `a new certificate`. */
-  readonly gets: readonly string[];
+  readonly plannedWork: readonly string[];
   readonly set?: PackageSet;
   /** A remark for the user, such as why the machine has this position in the order. */
   readonly note?: string;
@@ -163,7 +163,7 @@ export interface SkippedMachine extends SkipReason {
 export interface SkipReason {
   readonly why: string;
   /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
-  readonly lift?: string;
+  readonly remedy?: string;
   /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */
   readonly upToDate?: true;
   /** True if the machine has updates, but `upgrade: security` selects none of them. */
@@ -189,8 +189,8 @@ export function isSkippedAsUpToDate({ why, upToDate }: SkipReason): boolean {
 export function getNoUpgradeSkipReason({ skipped }: PackageSet): SkipReason {
   if (skipped === undefined) return noUpdatesSkipReason;
   const retry = skipped.unread === undefined ? '' : 'to read the changelogs again: proxroll updates --refresh; ';
-  const lift = `${retry}to install skipped updates, add them to upgrade_also or set upgrade: full`;
-  return { why: formatSkippedUpdates(skipped), lift, hasSkippedUpdates: true };
+  const remedy = `${retry}to install skipped updates, add them to upgrade_also or set upgrade: full`;
+  return { why: formatSkippedUpdates(skipped), remedy, hasSkippedUpdates: true };
 }
 
 /** Lists the updates that `upgrade: security` leaves out on the machines that the plan does patch. */
@@ -201,6 +201,6 @@ export function listSkippedUpdatesOfPlannedMachines(plan: Plan | undefined): rea
 }
 
 /** Describes a plan that changes nothing. */
-export function describeEmptyPlan({ left }: Pick<Plan, 'left'>): string {
-  return left.some(({ hasSkippedUpdates }) => hasSkippedUpdates) ? 'all pending updates are skipped' : 'nothing to do';
+export function describeEmptyPlan({ skippedMachines }: Pick<Plan, 'skippedMachines'>): string {
+  return skippedMachines.some(({ hasSkippedUpdates }) => hasSkippedUpdates) ? 'all pending updates are skipped' : 'nothing to do';
 }

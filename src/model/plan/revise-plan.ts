@@ -60,13 +60,17 @@ export function addHooks(plan: Plan, hooks: readonly PlannedHook[]): Plan {
  */
 export function replaceMachinePlans(
   plan: Plan,
-  fresh: Required<Pick<Plan, 'machines' | 'left'>>,
+  fresh: Required<Pick<Plan, 'machines' | 'skippedMachines'>>,
   stages: readonly string[],
   begun: ReadonlySet<string>,
 ): Plan {
   const kept = plan.machines?.filter(({ stage, node }) => !stages.includes(stage) || begun.has(node)) ?? [];
   const machines = fresh.machines.filter(({ node }) => !begun.has(node));
-  const left = fresh.left.filter(({ subject }) => !begun.has(subject));
-  const replaced = new Set([...stages, ...machines.map(({ node }) => node), ...left.map(({ subject }) => subject)]);
-  return { ...plan, machines: [...kept, ...machines], left: [...plan.left.filter(({ subject }) => !replaced.has(subject)), ...left] };
+  const skippedMachines = fresh.skippedMachines.filter(({ subject }) => !begun.has(subject));
+  const replaced = new Set([...stages, ...machines.map(({ node }) => node), ...skippedMachines.map(({ subject }) => subject)]);
+  return {
+    ...plan,
+    machines: [...kept, ...machines],
+    skippedMachines: [...plan.skippedMachines.filter(({ subject }) => !replaced.has(subject)), ...skippedMachines],
+  };
 }

@@ -62,7 +62,7 @@ export interface RehearsalResult {
   /** The invariants that were violated. Each of them indicates a bug. */
   readonly broken: readonly string[];
   /** The faults that were never injected, because their trigger did not occur. */
-  readonly unstruck: readonly string[];
+  readonly notInjected: readonly string[];
   /** Guests that stopped because of a power cut. */
   readonly guestsDown: readonly string[];
   readonly tookMs: number;
@@ -75,7 +75,7 @@ export interface InjectedFaultOutcome {
   /** The kind of machine that the fault affects, such as `a node` or `a VM`. `fault` says what happens, such as `never returns`. */
   readonly who: string;
   readonly fault: string;
-  readonly struck: string;
+  readonly injection: string;
   /** The node that was being patched when the fault was injected. */
   readonly node: string;
   readonly step: string;

@@ -126,7 +126,7 @@ function formatFixes(
 interface SkipExplanation {
   readonly subject: string;
   readonly why: string;
-  readonly lift: string;
+  readonly remedy: string;
 }
 
 /**
@@ -140,9 +140,9 @@ export function formatSkipReasons(
   { width, colour }: TextOutputOptions,
 ): string {
   if (reasons.length === 0) return `Nothing prevents ${target === undefined ? 'a run' : `${target} from being patched`}.\n`;
-  const formatReason = ({ why, lift }: SkipExplanation) => [
+  const formatReason = ({ why, remedy }: SkipExplanation) => [
     ...wrapWithIndent('  ', why, width),
-    ...(lift === '' ? [] : wrapWithIndent('    fix: ', lift, width)),
+    ...(remedy === '' ? [] : wrapWithIndent('    fix: ', remedy, width)),
   ];
   return formatGroupedByHeading(reasons, ({ subject }) => subject, formatReason, colour);
 }

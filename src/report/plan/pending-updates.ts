@@ -28,7 +28,7 @@ export function formatGuestUpdateTable(guests: readonly GuestListRow[], options:
     ],
   }));
   const unpatchable = guests.flatMap((guest) =>
-    guest.why === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, formatReasonWithFix(guest.why, guest.lift), width),
+    guest.why === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, formatReasonWithFix(guest.why, guest.remedy), width),
   );
   const staleLists = guests.flatMap((guest) =>
     guest.stale === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, guest.stale, width),
@@ -53,8 +53,8 @@ function formatConfigSnippet(
   return ['', `To ${verb} any of the others, add the matching lines below to ${configFile}:`, '', ...parentKeys, ...lines];
 }
 
-function formatReasonWithFix(why: string, lift = ''): string {
-  return `${why}${lift === '' ? '' : `; next: ${lift}`}`;
+function formatReasonWithFix(why: string, remedy = ''): string {
+  return `${why}${remedy === '' ? '' : `; next: ${remedy}`}`;
 }
 
 function formatPendingUpdates({ pending, security = 0, restartDue, stale }: GuestListRow): string {
@@ -103,7 +103,7 @@ export function formatDeviceUpdateTable(
   });
   return [
     ...(devices.length === 0 ? [] : formatTable(columns, rows, width)),
-    ...silent.flatMap(({ controller, why, lift }) => wrapWithIndent(`${controller}: `, formatReasonWithFix(why, lift), width)),
+    ...silent.flatMap(({ controller, why, remedy }) => wrapWithIndent(`${controller}: `, formatReasonWithFix(why, remedy), width)),
     ...formatConfigSnippet('update', ['machines:'], missing, options),
     '',
   ].join('\n');

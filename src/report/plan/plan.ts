@@ -39,7 +39,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const colourize = createColourizer(colour);
   const stats = buildStepDurationStats(earlierRuns);
   const { nodePlans, machines = [] } = plan;
-  const skipped = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
+  const skipped = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const names = [...[...nodePlans, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);
@@ -84,8 +84,8 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
  * Chooses the headline for a plan without steps. A skipped machine may have pending updates, so the headline says "nothing to do" only if
  * every machine was skipped for being up to date.
  */
-function chooseEmptyPlanHeadline({ left }: Plan): string {
-  return left.every(isSkippedAsUpToDate) ? 'nothing to do' : 'nothing is planned';
+function chooseEmptyPlanHeadline({ skippedMachines }: Plan): string {
+  return skippedMachines.every(isSkippedAsUpToDate) ? 'nothing to do' : 'nothing is planned';
 }
 
 /** Describes in words what a run will do to one machine and its guests. */
@@ -109,11 +109,11 @@ export function describeNodePlan(
 }
 
 export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
-  const { node, gets, note } = machinePlan;
+  const { node, plannedWork, note } = machinePlan;
   const stopped = listDisruptedGuests(machinePlan).map(({ title }) => title);
   return {
     node,
-    facts: [...gets, ...formatLabelledNames('stopped during the update: ', stopped), ...(note === undefined ? [] : [note])],
+    facts: [...plannedWork, ...formatLabelledNames('stopped during the update: ', stopped), ...(note === undefined ? [] : [note])],
   };
 }
 

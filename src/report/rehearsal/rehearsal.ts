@@ -113,7 +113,7 @@ function formatConclusion(
   const { width } = options;
   return [
     ...formatOutcome(rehearsed, options, colourize),
-    ...rehearsed.unstruck.flatMap((text) => wrapWithIndent(colourize('yellow', 'fault not triggered: '), text, width)),
+    ...rehearsed.notInjected.flatMap((text) => wrapWithIndent(colourize('yellow', 'fault not triggered: '), text, width)),
     ...(problems.length === 0
       ? []
       : [

@@ -175,9 +175,9 @@ function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, 
 }
 
 /** Replaces the names of nodes and guests with placeholders, so that the same advice for different machines can be merged. */
-function generalizeAdvice(next: string, { node, struck }: InjectedFaultOutcome): string {
+function generalizeAdvice(next: string, { node, injection }: InjectedFaultOutcome): string {
   const replaceName = (text: string, name: string, word: string): string =>
     text.replaceAll(new RegExp(`\\b${name.replaceAll(/[^\w-]/g, '\\$&')}\\b`, 'g'), word);
   const text = next.replaceAll(/\b(vm|ct) \d+( \([^)]*\))?/g, 'the guest').replaceAll(/\bby_vmid\.\d+/g, 'by_vmid.VMID');
-  return replaceName(replaceName(text, node, 'NODE'), struck, /^\d+$/.test(struck) ? 'VMID' : 'PEER');
+  return replaceName(replaceName(text, node, 'NODE'), injection, /^\d+$/.test(injection) ? 'VMID' : 'PEER');
 }

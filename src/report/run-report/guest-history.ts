@@ -34,7 +34,7 @@ export interface GuestHistory {
   /** The node that the guest was on before the run moved it. */
   readonly home: string;
   readonly memoryBytes?: number;
-  readonly legs: readonly GuestHistoryEntry[];
+  readonly operations: readonly GuestHistoryEntry[];
   /**
    * The node where the guest was last seen. It is missing if the guest was deleted, or if the HA manager moved it and the journal comes
    * from an older release that did not record the destination.
@@ -77,32 +77,32 @@ interface GuestEvent {
  * guest.
  */
 function buildGuestHistory(events: readonly GuestEvent[], state: RunState, interruptedMs: number): readonly GuestHistory[] {
-  const historyEntries: GuestHistoryEntry[] = [];
+  const operations: GuestHistoryEntry[] = [];
   let isDown = false;
   let on: string | undefined;
   for (const { leg: historyEntry, ...guestEvent } of events) {
     const { how, end } = historyEntry;
     // An event that reports the guest as running again is ignored unless the guest was down before.
     if (how === 'up-again' && !isDown) continue;
-    historyEntries.push(historyEntry);
+    operations.push(historyEntry);
     on = guestEvent.on;
     if (end !== 'arrived') continue;
     if (how === 'shutdown' || how === 'halt' || how === 'with-its-node') isDown = true;
     if (how === 'start' || how === 'up-again') isDown = false;
   }
   const [first] = events;
-  if (first === undefined || historyEntries[0] === undefined) return [];
+  if (first === undefined || operations[0] === undefined) return [];
   const { vmid, title } = first;
   const memoryBytes = events.find((guestEvent) => guestEvent.memoryBytes !== undefined)?.memoryBytes ?? findPlannedMemoryBytes(state, vmid);
   // The final check of a finished run is more reliable than the result of the last move.
-  const observed = state.after?.elsewhere.find((guest) => guest.vmid === vmid);
+  const observed = state.after?.displacedGuests.find((guest) => guest.vmid === vmid);
   return [
     {
       vmid,
       title,
-      home: historyEntries[0].from,
+      home: operations[0].from,
       ...omitUndefined({ memoryBytes }),
-      legs: historyEntries,
+      operations,
       ...omitUndefined({ on: observed === undefined ? on : observed.on }),
       interruptedMs,
     },
@@ -207,8 +207,8 @@ function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
   });
 }
 
-export function wasGuestInterrupted({ interruptedMs: ms, legs: historyEntries }: GuestHistory): boolean {
-  return ms > 0 || historyEntries.some((historyEntry) => historyEntry.restarted);
+export function wasGuestInterrupted({ interruptedMs: ms, operations }: GuestHistory): boolean {
+  return ms > 0 || operations.some((historyEntry) => historyEntry.restarted);
 }
 
 export interface MigrationTotals {
@@ -275,8 +275,8 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
   }
 }
 
-export function formatGuestLocation({ home, on, legs: historyEntries }: GuestHistory): string {
-  const last = historyEntries.at(-1);
+export function formatGuestLocation({ home, on, operations }: GuestHistory): string {
+  const last = operations.at(-1);
   if (on === undefined) return last?.end === 'left-to-ha' ? `moved off ${home} by the HA manager` : 'removed during the run';
   if (last?.end === 'under-way') return describeActiveEntry(last);
   if (last?.end === 'arrived' && ['shutdown', 'halt', 'offline-migration', 'with-its-node'].includes(last.how)) return `stopped on ${on}`;

@@ -63,7 +63,7 @@ export interface RunReport {
   readonly totals: RunTotals;
   readonly nodes: readonly NodeReport[];
   /** The machines that the plan skipped, with the reasons. */
-  readonly left: readonly SkippedMachine[];
+  readonly skippedMachines: readonly SkippedMachine[];
   /** The updates that `upgrade: security` left out on machines that were patched. */
   readonly skippedUpdates?: readonly SkippedMachine[];
   /** The CVEs that the changelogs of the installed updates mention. The field is missing if no CVE is known. */
@@ -108,7 +108,7 @@ export interface PackageReport extends PackageChange {
   readonly security: boolean;
 }
 
-export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'gets' | 'status' | 'beganAtMs' | 'tookMs'> {
+export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'plannedWork' | 'status' | 'beganAtMs' | 'tookMs'> {
   /** This is set if the machine's update failed and the run continued without it. */
   readonly failed?: true;
   readonly result: MachineResult;
@@ -179,13 +179,13 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
       nodesDone: nodes.filter((node) => node.status === 'done').length,
       ...countInstalledPackagesAndReboots(state),
       security: installed.filter((change) => change.security).length,
-      guestsMoved: guests.filter((guest) => guest.legs.some(isMove)).length,
+      guestsMoved: guests.filter((guest) => guest.operations.some(isMove)).length,
       guestsInterrupted: guests.filter(wasGuestInterrupted).length,
       movedBytes: computeMigrationTotals(state).bytes,
       unrevertedChanges: changes.filter((change) => change.returnedAtMs === undefined).length,
     },
     nodes,
-    left: state.plan?.left ?? [],
+    skippedMachines: state.plan?.skippedMachines ?? [],
     ...(skippedUpdates.length === 0 ? {} : { skippedUpdates }),
     ...omitUndefined({ cves: state.cves }),
     shared: spans.steps.filter((span) => !turns.has(span)),
@@ -205,7 +205,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
   };
 }
 
-function isMove(entry: GuestHistory['legs'][number]): boolean {
+function isMove(entry: GuestHistory['operations'][number]): boolean {
   return (entry.how === 'ha-manager' || entry.how.endsWith('-migration')) && (entry.end === 'arrived' || entry.end === 'left-to-ha');
 }
 
@@ -229,7 +229,7 @@ function buildNodeReport(
   const before = state.waves.find((wave) => wave.wave === `before:${node}`)?.before;
   return {
     node,
-    ...omitUndefined({ stage: row.stage, gets: row.gets, failed: row.done?.failed }),
+    ...omitUndefined({ stage: row.stage, plannedWork: row.plannedWork, failed: row.done?.failed }),
     status: row.status,
     result: getMachineResult(row, state),
     ...omitUndefined({ beganAtMs: row.beganAtMs, endedAtMs: row.done?.atMs, tookMs: row.tookMs }),

@@ -55,15 +55,20 @@ export interface UnfinishedPatchWorkItem {
 }
 
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
-export function listUnfinishedWorkInReport({ nodes, left, drained, skippedUpdates = [] }: RunReport): readonly UnfinishedPatchWorkItem[] {
+export function listUnfinishedWorkInReport({
+  nodes,
+  skippedMachines,
+  drained,
+  skippedUpdates = [],
+}: RunReport): readonly UnfinishedPatchWorkItem[] {
   return [
     ...nodes
       .filter(({ node }) => node !== drained?.node)
-      .flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
-        (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
+      .flatMap(({ node, endedAtMs, result: { label, what, remaining } }) =>
+        (endedAtMs === undefined ? [what === '' ? label : `${label}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
       ),
     ...skippedUpdates,
-    ...left.filter((skipped) => !isSkippedAsUpToDate(skipped)),
+    ...skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped)),
   ];
 }
 
@@ -73,13 +78,13 @@ function omitIfEmpty(table: ReportTable): readonly ReportTable[] {
 
 /** Builds the sections that may require action, which are shown first. */
 export function buildUrgentReportSections(report: RunReport): readonly ReportSection[] {
-  const { elsewhere = [], oldQemu = [], silent = [], unresponsive = [], unseen } = report.after ?? {};
+  const { displacedGuests = [], oldQemu = [], unreachableNodes = [], unresponsive = [], uncheckedReason } = report.after ?? {};
   const guests = [
-    ...elsewhere.map((guest) => ({ subject: guest.title, why: formatUnexpectedGuestState(guest) })),
+    ...displacedGuests.map((guest) => ({ subject: guest.title, why: formatUnexpectedGuestState(guest) })),
     ...oldQemu.map((guest) => ({ subject: guest.title, why: formatOldQemuNotice(guest) })),
-    ...silent.map(({ node, why }) => ({ subject: node, why: formatUnreachableNode(why) })),
+    ...unreachableNodes.map(({ node, why }) => ({ subject: node, why: formatUnreachableNode(why) })),
     ...unresponsive.map(({ subject, problem }) => ({ subject, why: problem })),
-    ...(unseen === undefined ? [] : [{ subject: 'not checked', why: unseen }]),
+    ...(uncheckedReason === undefined ? [] : [{ subject: 'not checked', why: uncheckedReason }]),
   ];
   const section = (id: string, title: string, caption: string, rows: readonly UnfinishedPatchWorkItem[]): ReportSection => ({
     id,
@@ -117,7 +122,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
-    [{ text: node.result.word, as: isPausedForMaintenance(report) ? 'warn' : getResultTone(node) }],
+    [{ text: node.result.label, as: isPausedForMaintenance(report) ? 'warn' : getResultTone(node) }],
     formatPlannedNodeUpdate(node),
     [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
@@ -159,8 +164,8 @@ function getResultTone(node: NodeReport): ReportStatusColour {
   return node.status !== 'done' || node.result.remaining.length > 0 ? 'warn' : 'good';
 }
 
-export function formatPlannedNodeUpdate({ planned, gets }: Pick<NodeReport, 'planned' | 'gets'>): string {
-  if (gets !== undefined) return gets.join(', ');
+export function formatPlannedNodeUpdate({ planned, plannedWork }: Pick<NodeReport, 'planned' | 'plannedWork'>): string {
+  if (plannedWork !== undefined) return plannedWork.join(', ');
   if (planned === undefined) return '–';
   const { isManual, packages, rebootReasons, rebootBy, guests, guestsGoingDown } = planned;
   const reboot = rebootReasons.length === 0 ? 'no reboot' : rebootBy === undefined ? 'reboot' : fastRebootLabels[rebootBy];
@@ -274,7 +279,7 @@ function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
   const rows = guests.map((guest): readonly ReportCell[] => [
     guest.title,
     guest.memoryBytes === undefined ? '–' : formatBytes(guest.memoryBytes),
-    guest.legs.map((entry) => ({ text: formatGuestHistoryEntry(entry), as: 'line' })),
+    guest.operations.map((entry) => ({ text: formatGuestHistoryEntry(entry), as: 'line' })),
     formatGuestLocation(guest),
     formatGuestInterruption(guest) ?? 'no',
   ]);

@@ -97,7 +97,7 @@ export function findRunDelays(
     ...spans.steps.flatMap((span) => findRetryDelay(span, spans.pauses)),
     ...spans.steps.flatMap((span) => findSlowStepDelay(state, span, spans, earlierRuns)),
     ...guests.flatMap((guest) =>
-      guest.legs
+      guest.operations
         .filter((entry) => entry.end === 'stayed')
         .map((entry) => ({
           what: `${guest.title} did not ${entry.how === 'shutdown' || entry.how === 'halt' ? 'shut down' : entry.how === 'start' ? 'start' : `leave ${entry.from}`}`,

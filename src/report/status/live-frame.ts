@@ -152,8 +152,8 @@ function buildCells(row: MachineStatusRow, state: RunState, endMs: number | unde
 }
 
 function formatStepCell(row: MachineStatusRow, state: RunState, nowMs: number, wide: boolean): string {
-  const { word, what } = getMachineResult(row, state);
-  if (row.status !== 'working') return wide && row.status === 'done' ? `${word}, ${what}` : word;
+  const { label, what } = getMachineResult(row, state);
+  if (row.status !== 'working') return wide && row.status === 'done' ? `${label}, ${what}` : label;
   const kind = row.step === undefined ? 'checking' : formatStepName(row.step.kind);
   return wide && row.stepStartedAtMs !== undefined
     ? `${kind}, ${formatElapsedAsStopwatch(getDurationExcludingPausesMs(row.stepStartedAtMs, nowMs, state.pauses))}`

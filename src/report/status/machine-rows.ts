@@ -22,7 +22,7 @@ export interface MachineStatusRow {
   /** The stage that handles this machine. It is missing for Proxmox VE nodes. */
   readonly stage?: string;
   /** A description of the planned changes. It is missing for Proxmox VE nodes. */
-  readonly gets?: readonly string[];
+  readonly plannedWork?: readonly string[];
   /** `left` means that the machine is unfinished: it was skipped, it failed, or the run ended first. */
   readonly status: 'waiting' | 'working' | 'paused' | 'left' | 'done';
   /** The step that is running on this machine. If the machine is between two steps, this is the next step. */
@@ -61,7 +61,7 @@ function buildRow(state: RunState, node: string): MachineStatusRow {
   const machine = findMachinePlan(state, node);
   return {
     node,
-    ...omitUndefined({ stage: machine?.stage, gets: machine?.gets }),
+    ...omitUndefined({ stage: machine?.stage, plannedWork: machine?.plannedWork }),
     status,
     ...omitUndefined({ step: status === 'done' ? undefined : current, stepStartedAtMs: inFlight?.startedAtMs }),
     stepsDone: stepStates.filter((step) => step.status === 'done').length,

@@ -25,7 +25,7 @@ import {
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
-  readonly word: string;
+  readonly label: string;
   /** The changes that were applied, or the progress so far. It may be empty. */
   readonly what: string;
   /** The work that remains on the machine, with the reasons. */
@@ -37,28 +37,28 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   if (done !== undefined) {
     const result = getFinalMachineResult(done, state);
     // The node has been patched, but its Ceph daemons are restarted only after all other nodes have been patched too.
-    return status === 'waiting' ? { ...result, word: 'waiting' } : result;
+    return status === 'waiting' ? { ...result, label: 'waiting' } : result;
   }
-  if (findDrainedNode(state)?.node === row.node) return { word: 'drained', what: '', remaining: [] };
-  if (status === 'waiting') return { word: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
+  if (findDrainedNode(state)?.node === row.node) return { label: 'drained', what: '', remaining: [] };
+  if (status === 'waiting') return { label: isRunOver(state) ? 'not started' : 'waiting', what: '', remaining: [] };
   const remaining = state.unfinished?.find(({ node }) => node === row.node)?.left ?? [];
   const word = isRunOver(state) ? 'stopped' : status === 'working' ? 'working' : 'paused';
   const what = [`${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`, ...listPartialChanges(row, state)].join(', ');
-  return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining };
+  return { label: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining };
 }
 
 /** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingMachineWork(done);
-  if (wasReturnedToService(done, state)) return { word: 'done', what: 'back in service', remaining };
-  if (wasMachineSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
-  return { word: 'done', what: describeAppliedChanges(done, state), remaining };
+  if (wasReturnedToService(done, state)) return { label: 'done', what: 'back in service', remaining };
+  if (wasMachineSkippedOrFailed(done)) return { label: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
+  return { label: 'done', what: describeAppliedChanges(done, state), remaining };
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
-export function formatMachineResult({ word, what, remaining }: MachineResult, tookMs?: number): string {
-  if (what === '') return `${word}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
-  return `${word}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
+export function formatMachineResult({ label, what, remaining }: MachineResult, tookMs?: number): string {
+  if (what === '') return `${label}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
+  return `${label}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
 }
 
 export function formatRemainingMachineWork(remaining: readonly string[]): string {
@@ -74,7 +74,8 @@ function describeAppliedChanges(
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
   const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
-  if (machine !== undefined) return [...machine.gets, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ');
+  if (machine !== undefined)
+    return [...machine.plannedWork, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ');
   if (restartedCephDaemons > 0) return `${pluralize(packages, 'package')}, ${pluralize(restartedCephDaemons, 'Ceph daemon')} restarted`;
   if (packages === 0 && !rebooted) return 'nothing pending';
   return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
@@ -188,7 +189,7 @@ export function formatRunOutcome(state: RunState): string {
       ];
       if (texts.length > 0) return texts.join(', ');
       const isAllUpToDate =
-        (state.plan?.left ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
+        (state.plan?.skippedMachines ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
       return isAllUpToDate ? 'nothing to do' : 'nothing was patched';
     }
     default:
@@ -241,8 +242,8 @@ function formatDrainHeadline(state: RunState): string {
 }
 
 /** Names the machines that needed no changes, or returns an empty string if there are none. */
-export function formatUpToDateMachines({ left }: Pick<Plan, 'left'>): string {
-  const subjects = left.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [skipped.subject] : []));
+export function formatUpToDateMachines({ skippedMachines }: Pick<Plan, 'skippedMachines'>): string {
+  const subjects = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [skipped.subject] : []));
   return subjects.length === 0 ? '' : `nothing to do: ${subjects.join(', ')}`;
 }
 

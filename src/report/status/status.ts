@@ -47,7 +47,7 @@ export function formatRunStatus(
 ): string {
   const colourize = createColourizer(colour);
   const rows = buildMachineStatusRows(state);
-  const skipped = (state.plan?.left ?? []).filter((skipped) => !isSkippedAsUpToDate(skipped));
+  const skipped = (state.plan?.skippedMachines ?? []).filter((skipped) => !isSkippedAsUpToDate(skipped));
   const nameWidth =
     Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
   const headline = earlierRuns === 'lost' ? formatInterruptedRunHeadline(state) : formatRunHeadline(state, nowMs);

@@ -78,7 +78,7 @@ async function readCertificateState(
     const [served, rootPem] = await Promise.all([fetchServedCertificates(target, runtime.ports.net), readRoot()]);
     return { target, served, roots: rootPem === undefined ? undefined : parseCertificateChain(rootPem) };
   } catch (error) {
-    if (error instanceof CertificateTargetError) return { why: error.why, lift: error.advice };
+    if (error instanceof CertificateTargetError) return { why: error.why, remedy: error.advice };
     if (error instanceof WebServiceError) return webServiceErrorToSkipReason(error);
     if (error instanceof ShellError || error instanceof CommandFailedError || error instanceof UnparsableOutputError)
       return { why: error.message };
@@ -95,7 +95,7 @@ function planCertificate(
   if (target.unconfiguredNames.length > 0)
     return {
       why: `the current certificate is also used for ${target.unconfiguredNames.join(', ')}, which the new one would not cover`,
-      lift: `list all host names of the certificate in certificates.${certificate}.names`,
+      remedy: `list all host names of the certificate in certificates.${certificate}.names`,
     };
   const installed = getInstalledCertificate(target);
   const nowMs = runtime.ports.clock.now();
@@ -104,7 +104,7 @@ function planCertificate(
   if (root !== undefined && roots?.every(({ validUntilMs: untilMs }) => untilMs <= nowMs) === true)
     return {
       why: `the CA ${root.subject} expired on ${formatIsoDay(root.validUntilMs)}, so clients reject every certificate it signs`,
-      lift: 'create a new CA and install it on your clients',
+      remedy: 'create a new CA and install it on your clients',
     };
   const earliestIssuer = [...(issuers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
   const renewalReason =
@@ -131,7 +131,7 @@ function planCertificate(
         step('prove', 'checking which certificate clients receive'),
         step('tidy', 'deleting old keys'),
       ],
-      gets: [`a new certificate (${renewalReason})`],
+      plannedWork: [`a new certificate (${renewalReason})`],
     };
   const mismatches = installed === undefined ? [] : listServedCertificateMismatches(served, installed.fingerprint);
   // Clients may rely on names that the installed certificate covers but the configuration omits, so a renewal must not drop them
@@ -140,7 +140,7 @@ function planCertificate(
   if (unwanted.length > 0)
     return {
       why: `the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`,
-      lift: `add the names to certificates.${certificate}.names, or replace the certificate now: proxroll run --stage certificates --renew`,
+      remedy: `add the names to certificates.${certificate}.names, or replace the certificate now: proxroll run --stage certificates --renew`,
     };
   if (
     mismatches.length === 0 &&
@@ -149,14 +149,14 @@ function planCertificate(
   )
     return {
       why: `the CA ${earliestIssuer.subject} expires on ${formatIsoDay(earliestIssuer.validUntilMs)}, after which clients will reject this certificate`,
-      lift: 'create a new CA before that date and install it on your clients',
+      remedy: 'create a new CA before that date and install it on your clients',
     };
   if (mismatches.length === 0) return certificateNotDueReason;
   return {
     stage: name,
     node,
     steps: [step('prove', `the server has not loaded the certificate: ${mismatches.join('; ')}`)],
-    gets: ['a server reload to activate the certificate'],
+    plannedWork: ['a server reload to activate the certificate'],
   };
 }
 
@@ -194,7 +194,7 @@ export const certificatesStage: MachinePatchStage = {
     });
     return {
       machines: plans.flatMap((result) => ('steps' in result ? [result] : [])),
-      left: plans.flatMap((result) => ('steps' in result ? [] : [result])),
+      skippedMachines: plans.flatMap((result) => ('steps' in result ? [] : [result])),
     };
   },
   listConfiguredMachines: ({ certificates: all }) => Object.keys(all).map(formatCertificateTitle),

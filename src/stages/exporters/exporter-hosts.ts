@@ -36,7 +36,7 @@ export function resolveExporterHosts(
   const guests = selectGuestsToPatch(config, cluster);
   const selection: MachinePatchSelection = {
     machines: [...machines.machines, ...guests.machines],
-    left: [...machines.left, ...guests.left],
+    skippedMachines: [...machines.skippedMachines, ...guests.skippedMachines],
   };
   const resolved = on.map((reference) => resolveExporterHost(`${reference}`, config, cluster, selection));
   return resolved.filter(({ title }, index) => resolved.findIndex((other) => other.title === title) === index);
@@ -46,7 +46,7 @@ function resolveExporterHost(
   reference: string,
   config: Config,
   cluster: ClusterInventory,
-  { machines, left }: MachinePatchSelection,
+  { machines, skippedMachines }: MachinePatchSelection,
 ): ExporterHostOrSkipReason {
   const node = cluster.nodes.find(({ name }) => name === reference);
   if (node !== undefined) return resolveNode(node, config, cluster);
@@ -63,7 +63,7 @@ function resolveExporterHost(
       ...(guest === undefined ? {} : { guest }),
     };
   }
-  const reason = left.find(
+  const reason = skippedMachines.find(
     ({ subject }) => subject === reference || (vmid !== undefined && new RegExp(`^(vm|ct|guest) ${vmid}\\b`).test(subject)),
   );
   if (reason !== undefined) return { ...reason, title: reason.subject };
@@ -77,7 +77,7 @@ function resolveNode(
   { ownNode }: ClusterInventory,
 ): ExporterHostOrSkipReason {
   if (excluded_nodes.includes(name))
-    return { title: name, why: 'the node is listed in excluded_nodes', lift: 'remove it from either excluded_nodes or exporters' };
+    return { title: name, why: 'the node is listed in excluded_nodes', remedy: 'remove it from either excluded_nodes or exporters' };
   if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
   return { title: name, name, host: buildNodeConnectionTarget({ name, address }, ownNode), holdPaths: hold_paths };
 }
@@ -86,17 +86,17 @@ function explainUnknownHost(reference: string, config: Config, { nodes }: Cluste
   if (listUnifiControllers(config).some(([name]) => name === reference))
     return {
       why: 'this is a network controller, which cannot run an exporter',
-      lift: 'remove it from the exporters section of the configuration',
+      remedy: 'remove it from the exporters section of the configuration',
     };
   if (/^\d+$/.test(reference))
     return {
       why: 'no guest with this VMID is configured for patching',
-      lift: `add it to the configuration first: guests.patch: { ${reference}: NAME }`,
+      remedy: `add it to the configuration first: guests.patch: { ${reference}: NAME }`,
     };
   const names = [...nodes.map(({ name }) => name), ...listConfiguredMachines(config).map(([name]) => name)];
   const suggestion = findClosestMatch(reference, names);
   return {
     why: 'there is no node or machine with this name',
-    lift: suggestion === undefined ? `use one of these names: ${names.join(', ')}` : `did you mean ${suggestion}?`,
+    remedy: suggestion === undefined ? `use one of these names: ${names.join(', ')}` : `did you mean ${suggestion}?`,
   };
 }

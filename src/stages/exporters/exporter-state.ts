@@ -235,10 +235,10 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
   if (isIP(at) === 0)
     return {
       why: `the machine has no address in ${at}, the subnet set in ${where}; its addresses are: ${addressList}`,
-      lift: `correct ${where}`,
+      remedy: `correct ${where}`,
     };
   return {
     why: `${at} from ${where} is not an address of this machine; its addresses are: ${addressList}`,
-    lift: `specify a subnet instead of a single address, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
+    remedy: `specify a subnet instead of a single address, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };
 }

@@ -74,14 +74,14 @@ export function findPrometheusScrapeProblem(endpoint: ExporterEndpoint, targets:
   if (first === undefined)
     return {
       why: `Prometheus has no scrape target for ${socket}`,
-      lift: `add this to scrape_configs and reload Prometheus: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
+      remedy: `add this to scrape_configs and reload Prometheus: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
     };
   if (first.health === 'unknown')
-    return { why: 'Prometheus has not scraped the exporter yet', lift: 'check again in a few minutes: proxroll plan' };
+    return { why: 'Prometheus has not scraped the exporter yet', remedy: 'check again in a few minutes: proxroll plan' };
   const lastError = first.lastError === '' ? 'no error was reported' : first.lastError;
   return {
     why: `Prometheus cannot scrape the exporter: ${lastError}`,
-    lift: `check that no firewall blocks Prometheus, and run this on the exporter's machine: systemctl status ${getExporterPackageName(kind)}`,
+    remedy: `check that no firewall blocks Prometheus, and run this on the exporter's machine: systemctl status ${getExporterPackageName(kind)}`,
   };
 }
 
@@ -95,11 +95,11 @@ export async function readPrometheusTargets({ config, logins, ports }: Runtime):
   const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];
   if (settings === undefined || login === undefined || 'key' in login || 'user' in login)
-    return { why: 'the credentials for Prometheus cannot be read', lift: 'proxroll config check' };
+    return { why: 'the credentials for Prometheus cannot be read', remedy: 'proxroll config check' };
   try {
     return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
-    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, lift: error.advice };
+    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, remedy: error.advice };
   }
 }

@@ -94,17 +94,17 @@ async function discoverExporter(
     if (!family.includes('debian'))
       return {
         why: `it runs ${called}, but proxroll can only install exporters on Debian-based systems`,
-        lift: 'install the exporter by hand',
+        remedy: 'install the exporter by hand',
       };
     const appliance = detectVendorApplianceName(system.value, marks.known ? marks.value : []);
     if (appliance === 'TrueNAS')
-      return { why: `it runs ${appliance}, which manages its own packages`, lift: 'use its built-in monitoring instead' };
+      return { why: `it runs ${appliance}, which manages its own packages`, remedy: 'use its built-in monitoring instead' };
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none')
       return {
         why: `the machine is on hold because ${held.path} exists`,
-        lift: 'remove that file to let proxroll change the machine again',
+        remedy: 'remove that file to let proxroll change the machine again',
       };
     const setup = toExporterInstallationState(rest);
     if (!setup.known) return { why: setup.why };
@@ -127,13 +127,13 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
 function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (state.service.starts === 'masked')
-    return { why: 'the exporter service is masked', lift: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
+    return { why: 'the exporter service is masked', remedy: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
   const conflict = findExporterPortConflict(id, state);
   return conflict === undefined
     ? undefined
     : {
         why: `${formatExporterListenAddress(kind, id.flags, state)} is already in use by ${conflict}`,
-        lift: formatExporterPortConflictHint(kind),
+        remedy: formatExporterPortConflictHint(kind),
       };
 }
 
@@ -175,7 +175,7 @@ function planExporter(
       step('prove', 'checking that the exporter responds'),
       ...(hasPrometheus ? [step('scrape', 'checking that Prometheus scrapes the exporter')] : []),
     ],
-    gets: listPlannedChanges(id, state),
+    plannedWork: listPlannedChanges(id, state),
   };
 }
 
@@ -194,7 +194,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
   name,
   steps,
   plan: async (runtime, cluster) => {
-    if (Object.keys(runtime.config.exporters).length === 0) return { machines: [], left: [] };
+    if (Object.keys(runtime.config.exporters).length === 0) return { machines: [], skippedMachines: [] };
     const hasPrometheus = getPrometheusConfig(runtime.config) !== undefined;
     const [discovered, targets] = await Promise.all([
       discoverExporters(runtime, cluster),
@@ -213,7 +213,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
       if ('why' in planned) skipped.push({ ...planned, subject });
       else machines.push(planned);
     }
-    return { machines, left: skipped };
+    return { machines, skippedMachines: skipped };
   },
   listConfiguredMachines: (config, cluster) =>
     cluster.guests.known

@@ -27,7 +27,7 @@ export function selectGuestsToPatch(
       ? ['all guests']
       : [...Object.keys(wanted.patch).map(formatSubject), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
     const why = `cannot list the guests of the cluster: ${cluster.guests.why}`;
-    return { machines: [], left: subjects.map((subject) => ({ subject, why, lift: fixAndCheck })) };
+    return { machines: [], skippedMachines: subjects.map((subject) => ({ subject, why, remedy: fixAndCheck })) };
   }
   const all = cluster.guests.value;
   const guests: { readonly guest: GuestFacts; readonly settings: GuestPatchConfig }[] = [];
@@ -43,13 +43,13 @@ export function selectGuestsToPatch(
   }
   for (const vmid of Object.keys(wanted.patch))
     if (!all.some((guest) => guest.vmid === Number(vmid)))
-      skipped.push({ subject: formatSubject(vmid), why: 'no guest in this cluster has that VMID', lift: 'correct guests.patch' });
+      skipped.push({ subject: formatSubject(vmid), why: 'no guest in this cluster has that VMID', remedy: 'correct guests.patch' });
   const getStartOrder = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
   return {
     machines: guests
       .sort((a, b) => getStartOrder(a.guest) - getStartOrder(b.guest) || a.guest.vmid - b.guest.vmid)
       .map(({ guest, settings }) => ({ ...guestToMachine(guest, config), settings })),
-    left: skipped,
+    skippedMachines: skipped,
   };
 }
 
@@ -73,12 +73,12 @@ export function getGuestSkipReason(
   if (guest.name !== name)
     return {
       why: `${configKey} expects the name ${name}, so the VMID may now belong to a different guest`,
-      lift: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
+      remedy: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
     };
   const tag = tags.find((candidate) => neverPatchTags.includes(candidate));
   if (tag !== undefined)
-    return { why: `the guest has the tag ${tag}, which is listed in guests.never_patch_tags`, lift: 'remove the tag from the guest' };
-  if (guest.template) return { why: 'the guest is a template', lift: `remove it from ${configKey}` };
+    return { why: `the guest has the tag ${tag}, which is listed in guests.never_patch_tags`, remedy: 'remove the tag from the guest' };
+  if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}` };
   return getNotRunningSkipReason(guest);
 }
 
@@ -88,15 +88,15 @@ export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pic
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
   return hold === 'none'
     ? undefined
-    : { why: `its node ${name} is on hold because ${hold.path} exists`, lift: formatReleaseHoldHint(name, hold.path) };
+    : { why: `its node ${name} is on hold because ${hold.path} exists`, remedy: formatReleaseHoldHint(name, hold.path) };
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>): SkipReason | undefined {
-  if (!status.known) return { why: `cannot tell whether the guest is running: ${status.why}`, lift: fixAndCheck };
+  if (!status.known) return { why: `cannot tell whether the guest is running: ${status.why}`, remedy: fixAndCheck };
   if (status.value.kind === 'running') return undefined;
   return {
     why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,
-    lift: 'start the guest',
+    remedy: 'start the guest',
   };
 }

@@ -25,7 +25,7 @@ export function selectMachinesToPatch(
         skipped.push({
           subject: name,
           why: `${node} is a node of this cluster, so it is patched with the other nodes instead`,
-          lift: `remove ${configKey} from the configuration`,
+          remedy: `remove ${configKey} from the configuration`,
         });
       continue;
     }
@@ -33,13 +33,13 @@ export function selectMachinesToPatch(
       skipped.push({
         subject: name,
         why: `cannot locate guest ${vmid}: ${cluster.guests.why}`,
-        lift: 'fix that, then: proxroll check',
+        remedy: 'fix that, then: proxroll check',
       });
       continue;
     }
     const guest = cluster.guests.value.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      skipped.push({ subject: name, why: `no guest in this cluster has VMID ${vmid}`, lift: `correct ${configKey}` });
+      skipped.push({ subject: name, why: `no guest in this cluster has VMID ${vmid}`, remedy: `correct ${configKey}` });
       continue;
     }
     const machine = guestToMachine(guest, config);
@@ -47,5 +47,5 @@ export function selectMachinesToPatch(
     if (reason === undefined) machines.push(machine);
     else skipped.push({ subject: machine.title, ...reason });
   }
-  return { machines, left: skipped };
+  return { machines, skippedMachines: skipped };
 }

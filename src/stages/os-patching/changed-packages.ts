@@ -24,7 +24,7 @@ export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan,
   const revise = (machinePlan: MachinePlan): MachinePlan => ({
     ...machinePlan,
     set: { ...set, ...now },
-    gets: machinePlan.gets.map((text) => (text === describePackageCount(set) ? describePackageCount(now) : text)),
+    plannedWork: machinePlan.plannedWork.map((text) => (text === describePackageCount(set) ? describePackageCount(now) : text)),
   });
   await admitRevisedPlan(reviseMachinePlan(getAdmittedPlan(context), node, revise), context);
 }

@@ -59,10 +59,10 @@ export async function inspectMachineOrSkip(
   return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
 }
 
-/** The configured machines, divided into those to inspect (`machines`) and those that are skipped without being contacted (`left`). */
+/** The configured machines, divided into those to inspect and those that are skipped without being contacted. */
 export interface MachinePatchSelection {
   readonly machines: readonly MachineToPatch[];
-  readonly left: readonly SkippedMachine[];
+  readonly skippedMachines: readonly SkippedMachine[];
 }
 
 /**
@@ -101,13 +101,13 @@ export function createOsPatchingStage(
       );
     },
     plan: async (runtime, cluster) => {
-      const { machines, left } = select(runtime.config, cluster);
+      const { machines, skippedMachines } = select(runtime.config, cluster);
       const plan = await planStage(name, await inspectMachines(machines, cluster, runtime), cluster, runtime, steps, getSpecifics);
-      return { ...plan, left: [...left, ...plan.left] };
+      return { ...plan, skippedMachines: [...skippedMachines, ...plan.skippedMachines] };
     },
     listConfiguredMachines: (config, cluster) => {
-      const { machines, left } = select(config, cluster);
-      return cluster.guests.known ? [...machines.map(({ title }) => title), ...left.map(({ subject }) => subject)] : undefined;
+      const { machines, skippedMachines } = select(config, cluster);
+      return cluster.guests.known ? [...machines.map(({ title }) => title), ...skippedMachines.map(({ subject }) => subject)] : undefined;
     },
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
     undo: async (step, failure, context) =>
@@ -121,12 +121,12 @@ export function createOsPatchingStage(
 
 /** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
 export function skipGuestsWithoutBackup(
-  { machines, left }: MachinePatchSelection,
+  { machines, skippedMachines }: MachinePatchSelection,
   config: Config,
   cluster: ClusterState,
 ): MachinePatchSelection {
   const maxAgeMs = getMaxBackupAgeMs(config);
-  if (maxAgeMs === undefined) return { machines, left };
+  if (maxAgeMs === undefined) return { machines, skippedMachines };
   const judge = createBackupChecker(cluster, config);
   const withoutBackup = machines.flatMap(({ title: subject, guest }): readonly SkippedMachine[] => {
     if (guest === undefined) return [];
@@ -136,11 +136,11 @@ export function skipGuestsWithoutBackup(
       verdict.kind === 'unknown'
         ? `cannot tell whether the guest has a recent backup: ${verdict.why}`
         : `the guest has no backup from the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
-    return [{ subject, why, lift: `on ${guest.node}: vzdump ${guest.vmid}` }];
+    return [{ subject, why, remedy: `on ${guest.node}: vzdump ${guest.vmid}` }];
   });
   return {
     machines: machines.filter(({ title }) => withoutBackup.every(({ subject }) => subject !== title)),
-    left: [...left, ...withoutBackup],
+    skippedMachines: [...skippedMachines, ...withoutBackup],
   };
 }
 
@@ -228,7 +228,7 @@ async function planStage(
     if ('why' in plan) skipped.push({ subject, ...plan });
     else machines.push(plan);
   }
-  return { machines: sortMachinesInPatchOrder(machines), left: skipped };
+  return { machines: sortMachinesInPatchOrder(machines), skippedMachines: skipped };
 }
 
 /**
@@ -239,7 +239,7 @@ async function planStage(
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
     why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
-    lift: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
+    remedy: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }
 
@@ -255,14 +255,14 @@ function findHostedDisksObstacle(
   if (guests.length === 0) return undefined;
   const why = `this machine stores the disks of ${formatGuestList(guests.map(formatGuestTitle))}, which must keep running`;
   const allow = 'allow those guests to be shut down with guests.by_vmid: { VMID: shutdown }';
-  if (stopsGuests === undefined) return { why, lift: `move its configuration entry from guests.patch to machines, and ${allow}` };
-  if (!stopsGuests) return { why, lift: `${allow}, or patch the machine by hand` };
+  if (stopsGuests === undefined) return { why, remedy: `move its configuration entry from guests.patch to machines, and ${allow}` };
+  if (!stopsGuests) return { why, remedy: `${allow}, or patch the machine by hand` };
   for (const guest of guests) {
     const consumers = listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).map(formatGuestTitle);
     if (consumers.length > 0)
       return {
         why: `this machine stores the disks of ${formatGuestTitle(guest)}, which in turn serves the disks of ${formatGuestList(consumers)}`,
-        lift: `shut down ${formatGuestList(consumers)} before the run, or patch the machine by hand`,
+        remedy: `shut down ${formatGuestList(consumers)} before the run, or patch the machine by hand`,
       };
   }
   return undefined;

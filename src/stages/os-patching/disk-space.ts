@@ -26,7 +26,7 @@ export function findFullFileSystem(
     const isRoot = mountPoint === '/';
     if (isBootMount(mountPoint) || used <= root_used_percent || (!isRoot && freeBytes >= ampleFreeBytes)) continue;
     const what = isRoot ? 'the root file system' : `the file system ${mountPoint}`;
-    return { why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`, lift: 'free up disk space on the machine' };
+    return { why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`, remedy: 'free up disk space on the machine' };
   }
   return undefined;
 }
@@ -51,7 +51,7 @@ export function findFullBootPartition(
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
     return {
       why: `${mountPoint} has too little space for another kernel (${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free)`,
-      lift: 'remove old kernels from the machine',
+      remedy: 'remove old kernels from the machine',
     };
   }
   return undefined;

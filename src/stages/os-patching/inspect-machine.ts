@@ -163,8 +163,8 @@ export async function inspectMachine(
   );
 }
 
-function skipMachine(why: string, lift?: string, system?: OsRelease): MachineInspection {
-  return { kind: 'skipped', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
+function skipMachine(why: string, remedy?: string, system?: OsRelease): MachineInspection {
+  return { kind: 'skipped', reason: { why, ...omitUndefined({ remedy }) }, ...omitUndefined({ system }) };
 }
 
 /** Removes the leading `NAME: ` from an error message, because reports already print the machine's name. */
@@ -273,25 +273,25 @@ function findSkipReason(
     const words = formatHoldSummary(held.text);
     return {
       why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
-      lift: 'remove that file to let proxroll patch the machine again',
+      remedy: 'remove that file to let proxroll patch the machine again',
     };
   }
   if (audit !== '')
     return {
       why: `some packages are only partly installed: ${formatDpkgAudit(audit)}`,
-      lift: `on the machine: ${formatDpkgRepairCommands(audit)}`,
+      remedy: `on the machine: ${formatDpkgRepairCommands(audit)}`,
     };
   const [release] = findReleaseUpgrades({ changes: offered });
   if (release !== undefined)
     return {
       why: `the upgrade would switch to a different release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
-      lift: 'point the repositories back to the installed release, or upgrade the machine manually',
+      remedy: 'point the repositories back to the installed release, or upgrade the machine manually',
     };
   const removed = findUnexpectedPackageRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
     return {
       why: `the upgrade would remove ${removed.join(', ')}`,
-      lift: 'upgrade the machine manually, or add those packages to allow_removals',
+      remedy: 'upgrade the machine manually, or add those packages to allow_removals',
     };
   return findFullBootPartition(fileSystems, pending, kernels, limits);
 }
@@ -307,11 +307,11 @@ function findApplianceMismatch(wanted: ApplianceProduct | undefined, detected: s
   if (wanted !== undefined)
     return {
       why: `the machine was detected as ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
-      lift: 'correct the kind setting for this machine in the machines section of the configuration',
+      remedy: 'correct the kind setting for this machine in the machines section of the configuration',
     };
   const [kind] = Object.entries(applianceProductsByMachineKind).find(([, product]) => product.name === detected) ?? [];
-  const lift = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
-  return { why: `it runs ${detected ?? ''}, which needs its own update procedure`, lift };
+  const remedy = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
+  return { why: `it runs ${detected ?? ''}, which needs its own update procedure`, remedy };
 }
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
@@ -325,7 +325,7 @@ async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell)
   const { waiting } = await runQueries(hostShell, { waiting: counted.query });
   const reason = {
     why: `it runs ${system.name}, for which proxroll can count updates but not install them`,
-    lift: `on the machine: ${counted.upgrade}`,
+    remedy: `on the machine: ${counted.upgrade}`,
   };
   return { kind: 'skipped', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
 }

@@ -236,7 +236,7 @@ export function planMachinePatching(
       ...afterProof.map(extraStep),
       ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
     ],
-    gets: [
+    plannedWork: [
       ...changes,
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
       ...(skipsRestart && due.length > 0

@@ -39,7 +39,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
       nodes: [],
       blocker: {
         why: `cannot tell which nodes are connected to the device: ${nodes.why}`,
-        lift: 'fix the reported error, then run proxroll check',
+        remedy: 'fix the reported error, then run proxroll check',
       },
     };
   /**
@@ -81,7 +81,7 @@ function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: Net
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
     why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
-    lift: 'once those nodes appear in the UniFi client list, run proxroll run --stage unifi; alternatively, restart the device by hand',
+    remedy: 'once those nodes appear in the UniFi client list, run proxroll run --stage unifi; alternatively, restart the device by hand',
   };
 }
 
@@ -114,13 +114,13 @@ function findQuorumRisk(
   const needed = membership.quorum.known ? membership.quorum.value.threshold : Number.POSITIVE_INFINITY;
   const quorate = groups.find((group) => group.reduce((sum, { votes }) => sum + votes, 0) >= needed);
   if (quorate === undefined)
-    return { why: 'a restart would cut the nodes off from each other, and the cluster would lose quorum', lift: secondLinkFix };
+    return { why: 'a restart would cut the nodes off from each other, and the cluster would lose quorum', remedy: secondLinkFix };
   const cut = nodes.filter((node) => !quorate.includes(node)).map(({ name }) => name);
   const fenced = ha.known && ha.value.kind === 'unused' ? [] : cut.filter((name) => !ha.known || hasActiveWatchdog(name, ha.value));
   if (fenced.length === 0) return undefined;
   return {
     why: `a restart would cut ${fenced.join(', ')} off from the cluster, and HA fencing would take down the guests there`,
-    lift: secondLinkFix,
+    remedy: secondLinkFix,
   };
 }
 
@@ -143,7 +143,7 @@ function findStorageRisk(
   if (!guests.known)
     return {
       why: `cannot tell which guests would lose access to their disks: ${guests.why}`,
-      lift: 'make sure that the guests can be listed (pvesh get /cluster/resources), then run proxroll check',
+      remedy: 'make sure that the guests can be listed (pvesh get /cluster/resources), then run proxroll check',
     };
   const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
   const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);
@@ -166,7 +166,7 @@ function findStorageRisk(
   const affected = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
   if (affected.length === 0) return undefined;
   const named = affected.length > 5 ? `${affected.slice(0, 5).join(', ')} and ${affected.length - 5} more` : affected.join(', ');
-  return { why: `${named} would lose disk access during the restart`, lift: 'shut those guests down, then restart the device by hand' };
+  return { why: `${named} would lose disk access during the restart`, remedy: 'shut those guests down, then restart the device by hand' };
 }
 
 function findMacInNetwork(network: string, { interfaces }: NodeNetworkLinks): string | undefined {

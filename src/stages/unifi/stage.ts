@@ -33,7 +33,7 @@ export async function discoverUnifiNetwork(
   runtime: Runtime,
 ): Promise<NetworkTopology | SkipReason> {
   const session = getUnifiControllerSession(controller, runtime);
-  if (session === undefined) return { why: 'the credentials for the controller cannot be read', lift: 'proxroll config check' };
+  if (session === undefined) return { why: 'the credentials for the controller cannot be read', remedy: 'proxroll config check' };
   try {
     await assertUnifiSiteWritable(session);
     return await readNetworkTopology(session, cluster, runtime);
@@ -66,7 +66,7 @@ async function planController(
     if ('why' in planned) skipped.push({ subject: device.name, ...planned });
     else machines.push(planned);
   }
-  return { machines, left: skipped };
+  return { machines, skippedMachines: skipped };
 }
 
 async function getDeviceSkipReason(
@@ -79,24 +79,24 @@ async function getDeviceSkipReason(
   runtime: Runtime,
 ): Promise<SkipReason | undefined> {
   if (cluster.nodes.some((node) => node.name === title))
-    return { why: 'a node of the cluster has the same name', lift: 'give the device a different name in the configuration' };
+    return { why: 'a node of the cluster has the same name', remedy: 'give the device a different name in the configuration' };
   if (device === undefined)
-    return { why: 'the controller has no device with this MAC address', lift: 'list the available devices: proxroll devices' };
+    return { why: 'the controller has no device with this MAC address', remedy: 'list the available devices: proxroll devices' };
   if (device.kind === 'power outlet')
     return {
       why: 'the device has power outlets, so a restart could cut power to other devices',
-      lift: 'restart the device by hand, or remove it from the configuration',
+      remedy: 'restart the device by hand, or remove it from the configuration',
     };
   if (device.condition.is === 'away') {
     const blocker = await findSshRestartBlocker(controller, device, device.condition.what, runtime);
     if (blocker !== undefined) return blocker;
   } else if (device.condition.is === 'out')
-    return { why: device.condition.what, lift: 'check the device, or remove it from the configuration' };
+    return { why: device.condition.what, remedy: 'check the device, or remove it from the configuration' };
   else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
       ? {
           why: `firmware ${device.newer} is available, but proxroll does not update the firmware of UniFi consoles`,
-          lift: "install it in the console's settings",
+          remedy: "install it in the console's settings",
         }
       : noUpdatesSkipReason;
   const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);
@@ -115,12 +115,12 @@ async function findSshRestartBlocker(
 ): Promise<SkipReason | undefined> {
   const host = getDeviceSshHost(controller, device, runtime);
   if (device.kind !== 'access point')
-    return { why, lift: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
-  if (host === undefined) return { why, lift: formatDevicePowerCycleHint(controller) };
+    return { why, remedy: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
+  if (host === undefined) return { why, remedy: formatDevicePowerCycleHint(controller) };
   const started = await readDeviceBoot(host, runtime);
   return started.known
     ? undefined
-    : { why: `${why}, and the SSH login failed: ${started.why}`, lift: 'power-cycle the device, or remove it from the configuration' };
+    : { why: `${why}, and the SSH login failed: ${started.why}`, remedy: 'power-cycle the device, or remove it from the configuration' };
 }
 
 /** proxroll never installs a console's firmware, because that also updates every application running on it. */
@@ -149,12 +149,13 @@ function planDevice(
     return { ...createMachineStep(name, device.name, stepWord, handler, why), device: id };
   };
   const isAway = condition.is === 'away';
-  const gets = isAway
+  const plannedWork = isAway
     ? 'restart over SSH'
     : version === undefined
       ? 'restart'
       : `firmware update from ${currentVersion} to ${version}, with a restart`;
-  const why = condition.is === 'away' ? condition.what : version === undefined ? 'the configuration requests a restart in every run' : gets;
+  const why =
+    condition.is === 'away' ? condition.what : version === undefined ? 'the configuration requests a restart in every run' : plannedWork;
   const { nodes } = assessDeviceOutage(mac, network, cluster);
   const disconnected = nodes.map((node) => (node === cluster.ownNode ? `${node} (which runs proxroll)` : node));
   return {
@@ -167,7 +168,7 @@ function planDevice(
       step('calm', waitForIdleNetworkHandler, 'waiting for the network to be idle'),
       step('restart', restartUnifiDeviceHandler, why),
     ],
-    gets: [gets],
+    plannedWork: [plannedWork],
     ...(disconnected.length === 0 ? {} : { note: `disconnected during the restart: ${disconnected.join(', ')}` }),
   };
 }
@@ -195,10 +196,13 @@ export const unifiStage: MachinePatchStage = {
           const network = await discoverUnifiNetwork(controller, cluster, runtime);
           return 'why' in network ? network : planController(controller, settings, network, cluster, runtime);
         });
-        return 'why' in plan ? { machines: [], left: [{ subject: controller, ...plan }] } : plan;
+        return 'why' in plan ? { machines: [], skippedMachines: [{ subject: controller, ...plan }] } : plan;
       }),
     );
-    return { machines: plans.flatMap(({ machines }) => machines), left: plans.flatMap(({ left }) => left) };
+    return {
+      machines: plans.flatMap(({ machines }) => machines),
+      skippedMachines: plans.flatMap(({ skippedMachines }) => skippedMachines),
+    };
   },
   configHintCommand: 'proxroll devices',
   listConfiguredMachines: (config) => listUnifiControllers(config).flatMap(([, { devices }]) => Object.values(devices)),

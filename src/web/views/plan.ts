@@ -98,7 +98,7 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
 
 function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { nodePlans, machines = [] } = plan;
-  const skippedMachines = plan.left.filter((skipped) => !isSkippedAsUpToDate(skipped));
+  const skippedMachines = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', nodePlans.map(describeNodePlan), (node) => estimateNodeUpdateDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachinePlan)))}

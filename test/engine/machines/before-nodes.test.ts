@@ -25,7 +25,16 @@ function container(vmid: number, updates: readonly string[], words = restarting,
     return { name, to, origin: 'Debian' };
   });
   const set = { changes, removals: [], keptBack: [] };
-  return { stage: 'guests', node, steps: words.split(' ').map(step), precheck: step('precheck'), gets: [], restart: 'due', set, ...more };
+  return {
+    stage: 'guests',
+    node,
+    steps: words.split(' ').map(step),
+    precheck: step('precheck'),
+    plannedWork: [],
+    restart: 'due',
+    set,
+    ...more,
+  };
 }
 
 function schedule(machines: readonly PlannedMachine[], method: EvacuationMethod = 'shutdown'): readonly MachinePlan[] {
@@ -118,7 +127,7 @@ test('splits the turn of a guest whose snapshot is only kept', () => {
 });
 
 test('leaves the plan digest as it is, whichever guests restart twice', () => {
-  const digestOf = (machines: readonly MachinePlan[]) => computePlanDigest({ takenAtMs: 0, nodePlans: [], machines, left: [] });
+  const digestOf = (machines: readonly MachinePlan[]) => computePlanDigest({ takenAtMs: 0, nodePlans: [], machines, skippedMachines: [] });
   const machines = [first, second, container(122, [], withSnapshot, { mayRollBack: true })];
   assert.equal(digestOf(schedule(machines)), digestOf(machines));
 });

@@ -7,7 +7,7 @@ import type { MachinePatchStage } from '../../../src/engine/runtime.ts';
 import { buildMachineStep } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
-const withoutLists: MachinePatchStage = { name: 'lamps', steps: {}, plan: () => Promise.resolve({ machines: [], left: [] }) };
+const withoutLists: MachinePatchStage = { name: 'lamps', steps: {}, plan: () => Promise.resolve({ machines: [], skippedMachines: [] }) };
 const nas = { name: 'nas', own: false, ssh: { user: 'root', address: '10.99.0.50' } };
 const withLists: MachinePatchStage = {
   ...withoutLists,

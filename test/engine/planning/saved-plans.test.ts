@@ -75,7 +75,7 @@ test('finds a saved plan by its digest', async () => {
 test('keeps the fifty newest distinct plans', async () => {
   const store = folder();
   for (let index = 0; index < 60; index++)
-    await savePlanByDigest(store, { ...plan, takenAtMs: index, left: [{ subject: `pve${10 + index}`, why: 'x' }] });
+    await savePlanByDigest(store, { ...plan, takenAtMs: index, skippedMachines: [{ subject: `pve${10 + index}`, why: 'x' }] });
   const newest = await savePlanByDigest(store, { ...plan, takenAtMs: 100 });
   await savePlanByDigest(store, { ...plan, takenAtMs: 200 });
   assert.equal((await store.list('plans')).length, 50);
@@ -88,7 +88,7 @@ test('returns the newest full plan with its findings, and skips partial plans', 
   const findings = [
     { check: 'quorum', severity: 'blocker', subject: 'cluster', headline: 'no quorum', evidence: '', advice: 'x' },
   ] as const;
-  const ofSome = (takenAtMs: number): Plan => ({ ...plan, takenAtMs, left: [{ subject: `pve${takenAtMs}`, why: 'x' }] });
+  const ofSome = (takenAtMs: number): Plan => ({ ...plan, takenAtMs, skippedMachines: [{ subject: `pve${takenAtMs}`, why: 'x' }] });
   await savePlanByDigest(store, ofSome(1), []);
   const digest = await savePlanByDigest(store, { ...plan, takenAtMs: 2 }, findings);
   await savePlanByDigest(store, ofSome(3));
@@ -96,7 +96,7 @@ test('returns the newest full plan with its findings, and skips partial plans', 
   assert.deepEqual(await findPlanByDigest(store, digest), { ...plan, takenAtMs: 2 });
 });
 
-const planAt = (takenAtMs: number, subject = 'pve9'): Plan => ({ ...plan, takenAtMs, left: [{ subject, why: 'x' }] });
+const planAt = (takenAtMs: number, subject = 'pve9'): Plan => ({ ...plan, takenAtMs, skippedMachines: [{ subject, why: 'x' }] });
 
 async function listSavedTimes(store: StateStore): Promise<readonly number[]> {
   return (await store.list('plans')).map((name) => Number.parseInt(name, 10));

@@ -9,8 +9,8 @@ import { buildTestMachinePlan, buildTestPlan } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
 const title = 'vm 120 (shop)';
-const allWell: PostRunGuestCheck = { elsewhere: [], oldQemu: [] };
-const shopStopped: PostRunGuestCheck = { ...allWell, elsewhere: [{ vmid: 120, title, planned: 'pve2', stopped: true, why: '' }] };
+const allWell: PostRunGuestCheck = { displacedGuests: [], oldQemu: [] };
+const shopStopped: PostRunGuestCheck = { ...allWell, displacedGuests: [{ vmid: 120, title, planned: 'pve2', stopped: true, why: '' }] };
 
 interface RunSetup {
   /** The state of the guests each time that it is read. The last one repeats. */
@@ -23,7 +23,7 @@ interface RunSetup {
 
 /** Creates a run on a cluster whose only guest has no agent and listens on port 80. */
 async function createRun({ readings = [allWell], probeMs = 0, darkForMs = 0 }: RunSetup = {}): Promise<EngineHarness> {
-  const unchecked: MachinePatchStage = { name: 'unchecked', steps: {}, plan: () => Promise.resolve({ machines: [], left: [] }) };
+  const unchecked: MachinePatchStage = { name: 'unchecked', steps: {}, plan: () => Promise.resolve({ machines: [], skippedMachines: [] }) };
   const lamps: MachinePatchStage = {
     ...unchecked,
     name: 'lamps',

@@ -113,7 +113,7 @@ for (const [error, why, lift] of skipReasons)
   test(`skips a machine because ${why}`, async () => {
     const reason = await skip(error);
     assert.equal(reason.why, why);
-    assert.match(reason.lift, lift);
+    assert.match(reason.remedy, lift);
   });
 
 test('cuts a message after 300 characters', async () => {

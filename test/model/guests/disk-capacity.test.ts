@@ -7,7 +7,7 @@ import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { guest, node, clusterState, storage, volume } from '../../builders.ts';
 
 const copied = { method: 'disk-migration' } as const;
-const free = (amount: number): Partial<StorageFacts> => ({ room: { totalBytes: 400 * gib, freeBytes: amount * gib } });
+const free = (amount: number): Partial<StorageFacts> => ({ capacity: { totalBytes: 400 * gib, freeBytes: amount * gib } });
 
 const cases: readonly [obligation: string, there: StorageFacts, options: DiskCapacityOptions, against: readonly string[]][] = [
   ['a disk goes where there is room and a reserve', storage('pve2', 'thin', free(130)), copied, []],
@@ -26,7 +26,7 @@ const cases: readonly [obligation: string, there: StorageFacts, options: DiskCap
   ],
   [
     'space that nobody tells of is not taken for free',
-    (({ room: _room, ...silent }) => silent)(storage('pve2', 'thin')),
+    (({ capacity: _room, ...silent }) => silent)(storage('pve2', 'thin')),
     copied,
     ['the free space of storage thin on that node is unknown (pve2 does not report it)'],
   ],

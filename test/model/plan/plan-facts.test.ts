@@ -50,14 +50,14 @@ const fullPlan = buildTestPlan({
       steps: [buildMachineStep('guests:upgrade'), buildMachineStep('guests:restart')],
       set: buildPackageSet({ removals: ['libold2'] }),
     }),
-    buildTestMachinePlan({ node: 'web', steps: [buildMachineStep('certificates:issue')], gets: ['a new certificate'] }),
+    buildTestMachinePlan({ node: 'web', steps: [buildMachineStep('certificates:issue')], plannedWork: ['a new certificate'] }),
     devicePlan({ version: '7.2', installedVersion: '7.1' }),
     devicePlan({ version: '7.2' }, { node: 'cellar' }),
     devicePlan({ isAway: true }, { node: 'garden' }),
     devicePlan({}, { node: 'hall' }),
     exporterPlan({ 'web.listen-address': ':9100', 'collector.textfile.directory': '/var/lib/metrics' }),
   ],
-  left: [{ subject: 'pve3', why: 'it does not answer' }],
+  skippedMachines: [{ subject: 'pve3', why: 'it does not answer' }],
 });
 const emptyPlan = buildTestPlan({ nodePlans: [] });
 const describe = (before: Plan, after: Plan) => diffPlans(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
@@ -117,20 +117,20 @@ const variant = (node: Partial<NodePlan> = {}, machine: Partial<MachinePlan> = {
   buildTestPlan({
     nodePlans: [buildTestNodePlan({ guests: [db], ...node })],
     machines: [buildTestMachinePlan({ set: buildPackageSet(), ...machine })],
-    left: [{ subject: 'pve3', why: 'it does not answer' }],
+    skippedMachines: [{ subject: 'pve3', why: 'it does not answer' }],
     ...more,
   });
 
 const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
   ['the time of the plan', variant({}, {}, { takenAtMs: 1 }), 'nothing'],
-  ['the reason why a machine is skipped', variant({}, {}, { left: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
+  ['the reason why a machine is skipped', variant({}, {}, { skippedMachines: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
   ['the target of a guest', variant({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve1', bytes: 1 }] }), 'nothing'],
   ['a package of a node', variant({ set: buildPackageSet({ changes: [kernel] }) }), 'packages only'],
   ['a removal on a node', variant({ set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
   ['a package that is kept back', variant({ set: buildPackageSet({ keptBack: ['libc6'] }) }), 'packages only'],
-  ['the description of what a guest gets', variant({}, { gets: ['one package'] }), 'nothing'],
+  ['the description of what a guest gets', variant({}, { plannedWork: ['one package'] }), 'nothing'],
   ['an expected reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
-  ['a package of a guest', variant({}, { set: buildPackageSet({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
+  ['a package of a guest', variant({}, { set: buildPackageSet({ changes: [kernel] }), plannedWork: ['2 packages'] }), 'packages only'],
   ['a removal in a guest', variant({}, { set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
   ['a reboot of a node', variant({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }), 'more than packages'],
   [
@@ -143,7 +143,7 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packa
   ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
   ['another node', variant({ node: 'pve1' }), 'more than packages'],
   ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'more than packages'],
-  ['a machine that is no longer skipped', variant({}, {}, { left: [] }), 'more than packages'],
+  ['a machine that is no longer skipped', variant({}, {}, { skippedMachines: [] }), 'more than packages'],
 ];
 for (const [change, plan, result] of variants)
   test(`counts ${change} as a difference in ${result}`, () => {
@@ -156,7 +156,7 @@ const withReboot = (step: { by?: 'soft' | 'quick'; expectedKernel?: string }, re
   buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('reboot', step)], rebootReasons: [reason] })] });
 const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1' }));
 const certificate = (kind: 'issue' | 'prove', gets: string) =>
-  withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], gets: [gets] }));
+  withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], plannedWork: [gets] }));
 
 const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
   ['the wording of a reboot reason', withReboot({}), withReboot({}, 'libc6 was upgraded'), 'nothing'],
@@ -166,7 +166,7 @@ const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothi
   ['another installed firmware', firmware, withMachine(devicePlan({ version: '7.2', installedVersion: '7.0' })), 'packages only'],
   [
     'a firmware version that 0.3.0 stored in words',
-    withMachine(devicePlan({ version: '7.2' }, { gets: ['firmware 7.2 instead of 7.1, with a restart'] })),
+    withMachine(devicePlan({ version: '7.2' }, { plannedWork: ['firmware 7.2 instead of 7.1, with a restart'] })),
     firmware,
     'nothing',
   ],
@@ -190,7 +190,7 @@ test('matches a plan by its digest, or by the plan that an earlier release saved
 });
 
 test('gives the unrounded form of a difference for the JSON output', () => {
-  const bare = variant({ guests: [] }, {}, { left: [] });
+  const bare = variant({ guests: [] }, {}, { skippedMachines: [] });
   assert.deepEqual(diffPlans(bare, variant({ guests: [db, { vmid: 103, title: 'ct 103', method: 'shutdown' }] })), [
     { about: 'pve2', what: 'vm 102 (db): live-migration, 8 GiB', exactly: 'vm 102 (db): live-migration, 8589934592 bytes', change: 'new' },
     { about: 'pve2', what: 'ct 103: shutdown', exactly: 'ct 103: shutdown', change: 'new' },
@@ -199,7 +199,7 @@ test('gives the unrounded form of a difference for the JSON output', () => {
 });
 
 const withNasStep = (step: MachineStep) =>
-  buildTestPlan({ nodePlans: [], machines: [{ stage: 'machines', node: 'nas', gets: [], steps: [step] }] });
+  buildTestPlan({ nodePlans: [], machines: [{ stage: 'machines', node: 'nas', plannedWork: [], steps: [step] }] });
 const withDependants = (vmids: readonly number[], kind = 'machines:shut-guests') => {
   const dependants = vmids.map((vmid) => ({ kind: 'qemu', vmid, title: `vm ${vmid} (db)` }) as const);
   return withNasStep({ ...buildMachineStep(kind), dependants });

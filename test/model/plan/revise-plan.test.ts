@@ -85,17 +85,17 @@ test('adding hooks replaces their commands and keeps their machines', () => {
 });
 
 test('replaces only the machines of the given stages that the run has not begun', () => {
-  const machine = (name: string, gets: string, stage = 'guests') => buildTestMachinePlan({ node: name, gets: [gets], stage });
+  const machine = (name: string, gets: string, stage = 'guests') => buildTestMachinePlan({ node: name, plannedWork: [gets], stage });
   const skipped = (subject: string, why: string) => ({ subject, why });
   const plan = buildTestPlan({
     machines: [machine('begun', 'old'), machine('waiting', 'old'), machine('down', 'old'), machine('attic', 'old', 'unifi')],
-    left: [skipped('pve3', 'old'), skipped('new', 'old'), skipped('off', 'old'), skipped('guests', 'old')],
+    skippedMachines: [skipped('pve3', 'old'), skipped('new', 'old'), skipped('off', 'old'), skipped('guests', 'old')],
   });
   const fresh = {
     machines: [machine('begun', 'new'), machine('waiting', 'new'), machine('new', 'new')],
-    left: [skipped('down', 'new'), skipped('off', 'new'), skipped('done', 'new')],
+    skippedMachines: [skipped('down', 'new'), skipped('off', 'new'), skipped('done', 'new')],
   };
-  const { machines, left } = replaceMachinePlans(plan, fresh, ['guests'], new Set(['begun', 'done']));
+  const { machines, skippedMachines } = replaceMachinePlans(plan, fresh, ['guests'], new Set(['begun', 'done']));
   assert.deepEqual(machines, [machine('begun', 'old'), machine('attic', 'old', 'unifi'), machine('waiting', 'new'), machine('new', 'new')]);
-  assert.deepEqual(left, [skipped('pve3', 'old'), skipped('down', 'new'), skipped('off', 'new')]);
+  assert.deepEqual(skippedMachines, [skipped('pve3', 'old'), skipped('down', 'new'), skipped('off', 'new')]);
 });

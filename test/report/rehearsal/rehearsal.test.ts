@@ -29,7 +29,7 @@ const rehearsed: RehearsalResult = {
     { node: 'pve3', beganMs: 307_000, tookMs: 40_000 },
   ],
   broken: [],
-  unstruck: [],
+  notInjected: [],
   guestsDown: [],
   tookMs: 1_247_000,
 };
@@ -139,7 +139,7 @@ test('uses the singular for one remaining vote', () => {
 
 test('reports a fault that never triggered and an unmet expectation', () => {
   const reported = formatRehearsalReport(
-    report({ rehearsed: { ...rehearsed, unstruck: ["'guest 9 stops' never happened"] }, problems: ['run: the end is finished'] }),
+    report({ rehearsed: { ...rehearsed, notInjected: ["'guest 9 stops' never happened"] }, problems: ['run: the end is finished'] }),
     plain,
   );
   assert.match(

@@ -11,7 +11,7 @@ function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], ste
 
 function outcome(words: string, differs: Partial<InjectedFaultOutcome> & { readonly end: RehearsalOutcome }): InjectedFaultOutcome {
   const node = /pve\d/.exec(words)?.[0] ?? 'pve2';
-  return { words, who: 'a node', fault: 'loses power', struck: node, node, step: 'drain', broken: [], guestsDown: [], ...differs };
+  return { words, who: 'a node', fault: 'loses power', injection: node, node, step: 'drain', broken: [], guestsDown: [], ...differs };
 }
 
 const outcomes: readonly InjectedFaultOutcome[] = [
@@ -31,12 +31,12 @@ const outcomes: readonly InjectedFaultOutcome[] = [
   outcome('guest 101 refuses-migration', {
     who: 'a VM',
     fault: 'refuses to move',
-    struck: '101',
+    injection: '101',
     end: paused('drain.refused', 'pve/pve2/drain', 'move vm 101 (db) by hand, or let it be stopped (guests.by_vmid.101: shutdown)'),
   }),
   outcome('pve4 down at pve2/reboot', {
     fault: 'loses power while another reboots',
-    struck: 'pve4',
+    injection: 'pve4',
     node: 'pve2',
     step: 'reboot',
     end: { kind: 'paused', code: 'check.blocked', headline: '', evidence: '', advice: 'start pve4 before pve2' },

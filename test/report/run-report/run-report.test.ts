@@ -27,9 +27,9 @@ test('the time shares add up to the whole run', () => {
 });
 
 test('lists skipped work with the reason', () => {
-  const { nodes, left } = report(untilFinished);
+  const { nodes, skippedMachines } = report(untilFinished);
   assert.deepEqual(nodes.find((node) => node.node === 'pve1')?.left, ['a reboot is due and was left, because reboot is set to never']);
-  assert.deepEqual(left, [{ subject: 'pve3', why: 'nothing pending, no reboot due' }]);
+  assert.deepEqual(skippedMachines, [{ subject: 'pve3', why: 'nothing pending, no reboot due' }]);
 });
 
 test('marks the packages of a node that was not upgraded as planned and does not count them', () => {
@@ -115,7 +115,7 @@ test('does not count a skipped node as done, and gives the reason once', () => {
 
 const nothingPlanned = (why: string): readonly TimedEvent[] => [
   began,
-  [1, { type: 'plan.made', plan: { takenAtMs: at(1), nodePlans: [], left: [{ subject: 'pve2', why }] } }],
+  [1, { type: 'plan.made', plan: { takenAtMs: at(1), nodePlans: [], skippedMachines: [{ subject: 'pve2', why }] } }],
   [2, { type: 'run.finished', patched: [], left: why === nodeUpToDateReason ? [] : [`pve2: ${why}`] }],
 ];
 
@@ -245,7 +245,7 @@ test('gives no duration or speed for a migration that ended during a pause', () 
     [3631, { type: 'guest.arrived', vmid: 101, title: 'vm 101 (db)', on: 'pve3', tookMs: 3_610_000 }],
   ];
   assert.equal(computeMigrationTotals(toRunState(reported)).bytesPerS, undefined);
-  assert.equal(report(reported).guests[0]?.legs[0]?.tookMs, undefined);
+  assert.equal(report(reported).guests[0]?.operations[0]?.tookMs, undefined);
   assert.ok(computeMigrationTotals(toRunState(untilReboot)).bytesPerS !== undefined);
 });
 

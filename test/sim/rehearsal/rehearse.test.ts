@@ -63,7 +63,7 @@ test('injects and logs a requested fault, and ends as the equivalent scenario do
   const { rehearsed } = await runRehearsal(await prepareCopy(threeNodeWorld), { ...noFault, fail: ['pve2 never-returns'] });
   assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'reboot.deadline' && rehearsed.end.step === 'pve/pve2/reboot');
   assert.ok(rehearsed.acts.some((act) => act.subject === '!' && act.text === 'pve2 will not return'));
-  assert.deepEqual([rehearsed.broken, rehearsed.unstruck], [[], []]);
+  assert.deepEqual([rehearsed.broken, rehearsed.notInjected], [[], []]);
 });
 
 const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, fail: readonly string[], seed: number])[] = [

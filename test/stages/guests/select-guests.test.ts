@@ -14,7 +14,7 @@ test('selects a guest only by its exact VMID and name', () => {
     named({ 101: 'web' }, ...guests).machines.map((machine) => machine.guest?.vmid),
     [101],
   );
-  assert.deepEqual(named({}, ...guests), { machines: [], left: [] });
+  assert.deepEqual(named({}, ...guests), { machines: [], skippedMachines: [] });
 });
 
 const skippedCases: readonly (readonly [what: string, differs: Partial<GuestFacts>, why: RegExp])[] = [
@@ -25,13 +25,13 @@ const skippedCases: readonly (readonly [what: string, differs: Partial<GuestFact
 ];
 for (const [what, differs, why] of skippedCases)
   test(`skips a guest that is ${what}, and gives the reason`, () => {
-    const { machines, left } = named({ 101: 'web' }, guest(101, { name: 'web', ...differs }));
+    const { machines, skippedMachines } = named({ 101: 'web' }, guest(101, { name: 'web', ...differs }));
     assert.deepEqual(machines, []);
-    assert.match(left[0]?.why ?? '', why);
+    assert.match(skippedMachines[0]?.why ?? '', why);
   });
 
 test('reports a VMID that no guest has', () => {
-  assert.match(named({ 999: 'gone' }).left[0]?.why ?? '', /no guest in this cluster/);
+  assert.match(named({ 999: 'gone' }).skippedMachines[0]?.why ?? '', /no guest in this cluster/);
 });
 
 test('orders guests by their startup order', () => {
@@ -60,7 +60,7 @@ test('selects guests by patch_tags and excludes them by never_patch_tags', () =>
     [101],
   );
   assert.deepEqual(
-    found.left.map(({ subject, why }) => [subject, why]),
+    found.skippedMachines.map(({ subject, why }) => [subject, why]),
     [
       ['vm 102 (db)', 'the guest has the tag by-hand, which is listed in guests.never_patch_tags'],
       ['vm 103 (mail)', 'the guest has the tag by-hand, which is listed in guests.never_patch_tags'],

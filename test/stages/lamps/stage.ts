@@ -32,7 +32,7 @@ export const lamps: MachinePatchStage = {
   plan: async (site) => {
     const due = [...bulbs].filter(([, bulb]) => bulb !== 'new').map(([lamp]) => lamp);
     const machines: PlannedMachine[] = [];
-    const left: SkippedMachine[] = [];
+    const skippedMachines: SkippedMachine[] = [];
     for (const lamp of due) {
       const track = await runOrReturnSkipReason(lamp, site, () => {
         throwIf(lamp, 'odd at a look');
@@ -40,13 +40,13 @@ export const lamps: MachinePatchStage = {
           stage: 'lamps',
           node: lamp,
           steps: [createMachineStep('lamps', lamp, 'replace', replace, 'its bulb is old')],
-          gets: ['a new bulb'],
+          plannedWork: ['a new bulb'],
         };
       });
-      if ('why' in track) left.push({ subject: lamp, ...track });
+      if ('why' in track) skippedMachines.push({ subject: lamp, ...track });
       else machines.push(track);
     }
-    return { machines, left };
+    return { machines, skippedMachines };
   },
   listConfiguredMachines: () => [...bulbs.keys()],
   undo: ({ node }) => {

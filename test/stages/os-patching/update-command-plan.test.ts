@@ -18,7 +18,7 @@ function planMachine(update: string, input: Partial<MachinePlanInput> = {}, name
 }
 
 const listSteps = (input: Partial<MachinePlanInput>) => planMachine('update', input).steps.map(({ kind }) => kind.replace('guests:', ''));
-const toPlan = (update: string) => ({ takenAtMs: 0, nodePlans: [], left: [], machines: [planMachine(update)] });
+const toPlan = (update: string) => ({ takenAtMs: 0, nodePlans: [], skippedMachines: [], machines: [planMachine(update)] });
 
 test('plans the update command between the snapshot and the verification, also without pending packages', () => {
   assert.equal(listSteps({}).join(' '), 'look snapshot update-app prove drop-snapshot');
@@ -27,7 +27,7 @@ test('plans the update command between the snapshot and the verification, also w
 
 test('shows the command without its secrets, and says that its effect is unknown', () => {
   const plan = planMachine('cd /opt/wiki\nTOKEN=abc123 ./update\n');
-  assert.deepEqual(plan.gets, ['update command (cd /opt/wiki; TOKEN=[secret] ./update)']);
+  assert.deepEqual(plan.plannedWork, ['update command (cd /opt/wiki; TOKEN=[secret] ./update)']);
   assert.equal(plan.note, 'the plan cannot show what the configured update command will change');
   assert.doesNotMatch(JSON.stringify(plan), /abc123/);
 });

@@ -9,11 +9,11 @@ import { began, plan, toRunState, track, untilPaused } from '../../report/run-fi
 const machine = (...steps: readonly Partial<MachineStep>[]): MachinePlan => ({
   stage: 'guests',
   node: 'a machine',
-  gets: [],
+  plannedWork: [],
   steps: steps.map((more) => ({ id: 'id', node: 'a machine', why: '', kind: 'guests:upgrade', awaited: '', ...more })),
 });
 const move = (vmid: number) => ({ vmid, title: '', from: 'pve3', to: 'pve1', bytes: 0 });
-const empty: Plan = { takenAtMs: 0, nodePlans: [], left: [] };
+const empty: Plan = { takenAtMs: 0, nodePlans: [], skippedMachines: [] };
 const container = machine(
   {},
   { kind: 'machines:shut-guests', guest: { kind: 'lxc', vmid: 400 }, dependants: [{ kind: 'qemu', vmid: 401, title: '' }] },

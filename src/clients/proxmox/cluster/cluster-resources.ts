@@ -160,6 +160,6 @@ function toStorageFacts(row: z.infer<typeof storageSchema>): StorageFacts {
     // Free space is omitted if the storage reports a size of 0, as an iSCSI target does.
     ...(row.disk === undefined || row.maxdisk === undefined || row.maxdisk === 0
       ? {}
-      : { room: { totalBytes: row.maxdisk, freeBytes: row.maxdisk - row.disk } }),
+      : { capacity: { totalBytes: row.maxdisk, freeBytes: row.maxdisk - row.disk } }),
   };
 }

@@ -141,7 +141,7 @@ function buildStorageFacts(
             available: reported !== undefined,
             content,
             // Free space is omitted if the storage reports a size of 0, as an iSCSI target does.
-            ...(usedBytes === undefined || totalBytes === 0 ? {} : { room: { totalBytes, freeBytes: totalBytes - usedBytes } }),
+            ...(usedBytes === undefined || totalBytes === 0 ? {} : { capacity: { totalBytes, freeBytes: totalBytes - usedBytes } }),
           };
         }),
     )

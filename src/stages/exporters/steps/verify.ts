@@ -118,13 +118,13 @@ export const verifyPrometheusScrapeHandler: MachineStepHandler = {
     const scrapedSince = ownTargets.filter(({ lastScrape, health }) => health !== 'unknown' && !before.includes(lastScrape));
     const problem = findPrometheusScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
     if (problem === undefined) return { yes: true, detail: 'up in Prometheus' };
-    if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.lift ?? '', context);
+    if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.remedy ?? '', context);
     if (scrapedSince.length === 0) return { yes: false, evidence: 'Prometheus has not scraped the exporter since the change' };
     if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, evidence: problem.why };
     throw new PauseError('rejoin.deadline', {
       headline: `${step.node} is not reachable from Prometheus`,
       evidence: problem.why,
-      advice: problem.lift ?? '',
+      advice: problem.remedy ?? '',
     });
   },
   onTimeout: (step, evidence) => {

@@ -52,8 +52,8 @@ export function buildMembership(
   configured: QueryResult<CorosyncConfiguredVotes>,
 ): ClusterMembership {
   if (members.kind === 'lone') return { kind: 'lone' };
-  const { name, noContactReason: unheard } = members;
-  if (unheard !== undefined) return { kind: 'cluster', name, quorum: unknownValue(unheard), unheard };
+  const { name, noContactReason } = members;
+  if (noContactReason !== undefined) return { kind: 'cluster', name, quorum: unknownValue(noContactReason), noContactReason };
   const uncounted = configured.known ? members.nodes.filter(({ name }) => !configured.value.nodes.some((node) => node.name === name)) : [];
   if (!configured.known) return { kind: 'cluster', name: members.name, quorum: configured };
   if (uncounted.length > 0)

@@ -59,7 +59,7 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
   return {
     takenAtMs: cluster.takenAtMs,
     ...addGuestMovesToPlans(sortNodePlans(nodePlans, cluster.ownNode), cluster, config),
-    left: skipped,
+    skippedMachines: skipped,
   };
 }
 
@@ -67,7 +67,7 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
 function buildDrainPlan(manualNode: string, cluster: ClusterState, config: Config): Plan {
   const isReachable = cluster.nodes.some(({ name, host }) => name === manualNode && host.answered);
   const nodePlans = isReachable ? [buildManualNodePlan(manualNode, cluster, config)] : [];
-  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(nodePlans, cluster, config), left: [], manualNode };
+  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(nodePlans, cluster, config), skippedMachines: [], manualNode };
 }
 
 export function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
@@ -96,7 +96,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
   if (name === config.manualNode) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
-    return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };
+    return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, remedy: fixAndRecheck } };
   const set = facts.pending.value;
   const rebootReasons = listPlannedRebootReasons(facts, set, config);
   const rebootBlocker = rebootReasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
@@ -109,11 +109,11 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
         kind: 'left',
         reason: {
           why: [`a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker}`, ...skippedCeph].join('; '),
-          lift: fixAndRecheck,
+          remedy: fixAndRecheck,
         },
       };
     if (skippedCeph.length === 0) return { kind: 'left', reason: getNoUpgradeSkipReason(set) };
-    return { kind: 'left', reason: { why: skippedCeph.join('; '), lift: formatManualCephRestart(cephRestarts.skipped) } };
+    return { kind: 'left', reason: { why: skippedCeph.join('; '), remedy: formatManualCephRestart(cephRestarts.skipped) } };
   }
   const drained = needsDrain(set, reboots, cluster, config);
   const planned = [

@@ -15,7 +15,7 @@ import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
  */
 export function findMissingDataForRebootDecision(name: string, cluster: ClusterState): string | undefined {
   const { membership } = cluster;
-  if (membership.kind === 'cluster' && membership.unheard !== undefined) return membership.unheard;
+  if (membership.kind === 'cluster' && membership.noContactReason !== undefined) return membership.noContactReason;
   const { host } = getNodeOrThrow(cluster, name);
   if (!host.answered) return host.why;
   const { bootId, kernel, rebootRequired } = host.facts;

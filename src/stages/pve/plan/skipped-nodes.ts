@@ -7,15 +7,15 @@ import type { SkipReason } from '../../../model/plan/plan.ts';
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
   if (config.excluded_nodes.includes(node.name))
-    return { why: 'excluded by excluded_nodes', lift: `remove ${node.name} from excluded_nodes` };
-  if (only.length > 0 && !only.includes(node.name)) return { why: 'not selected with --node', lift: `add --node ${node.name}` };
-  if (!node.host.answered) return { why: `does not answer: ${node.host.why}`, lift: fixAndRecheck };
+    return { why: 'excluded by excluded_nodes', remedy: `remove ${node.name} from excluded_nodes` };
+  if (only.length > 0 && !only.includes(node.name)) return { why: 'not selected with --node', remedy: `add --node ${node.name}` };
+  if (!node.host.answered) return { why: `does not answer: ${node.host.why}`, remedy: fixAndRecheck };
   const { hold } = node.host.facts;
   if (hold.known && hold.value !== 'none') {
     const summary = formatHoldSummary(hold.value.text);
     return {
       why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
-      lift: `proxroll unhold ${node.name}, or remove that file`,
+      remedy: `proxroll unhold ${node.name}, or remove that file`,
     };
   }
   return undefined;

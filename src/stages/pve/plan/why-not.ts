@@ -17,7 +17,7 @@ export interface SkippedNodeOrGuestExplanation {
   readonly subject: string;
   readonly why: string;
   /** The change that would remove the obstacle, or an empty string if no change is needed. */
-  readonly lift: string;
+  readonly remedy: string;
 }
 
 export interface PlanWithFindings {
@@ -82,21 +82,21 @@ function explainWhyGuestStays(
   { cluster, plan }: PlanWithFindings,
   config: Config,
 ): readonly SkippedNodeOrGuestExplanation[] {
-  if (!mayGuestBeRunning(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
+  if (!mayGuestBeRunning(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, remedy: '' }];
   if (!hasTurn) {
-    const left = plan.left.find(({ subject }) => subject === guest.node);
+    const left = plan.skippedMachines.find(({ subject }) => subject === guest.node);
     return [
       {
         subject: title,
         why: `the guest is not migrated, because ${guest.node} is skipped: ${left?.why ?? 'the node is not part of the plan'}`,
-        lift: '',
+        remedy: '',
       },
     ];
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (!evacuationNeedsTargetNode(method))
     return [
-      { subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, lift: suggestMigrationPolicy(guest, cluster, config) },
+      { subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, remedy: suggestMigrationPolicy(guest, cluster, config) },
     ];
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
   return cluster.nodes
@@ -105,7 +105,7 @@ function explainWhyGuestStays(
       const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
       return targetObstacles.length === 0
         ? []
-        : [{ subject: title, why: `cannot move to ${node.name}: ${targetObstacles.join('; ')}`, lift: '' }];
+        : [{ subject: title, why: `cannot move to ${node.name}: ${targetObstacles.join('; ')}`, remedy: '' }];
     });
 }
 
@@ -124,12 +124,12 @@ function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, c
   return {
     subject: finding.subject,
     why: `${finding.headline}${evidence}`,
-    lift: fixes.length === 0 ? finding.advice : fixes.join(', or '),
+    remedy: fixes.length === 0 ? finding.advice : fixes.join(', or '),
   };
 }
 
-function explainSkippedNodes({ left }: Plan): readonly SkippedNodeOrGuestExplanation[] {
-  return left.map(({ subject, why, lift = '' }) => ({ subject, why, lift }));
+function explainSkippedNodes({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
+  return skippedMachines.map(({ subject, why, remedy = '' }) => ({ subject, why, remedy }));
 }
 
 /** The maximum number of guests, smallest first, for which we test whether shutting the guest down would resolve a memory shortage. */

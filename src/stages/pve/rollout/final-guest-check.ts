@@ -34,7 +34,7 @@ export async function verifyGuestsAfterRun(context: RunContext): Promise<PostRun
   const poll = async (): Promise<PollResult<PostRunGuestCheck>> => {
     const { starting, ...after } = await observeGuests(context);
     if (starting) return { waitingFor: 'guests to start', timeoutMs: guestAutostartTimeoutS * 1000, onTimeout: () => after };
-    if (after.unseen === undefined && after.silent === undefined) return { value: after };
+    if (after.uncheckedReason === undefined && after.unreachableNodes === undefined) return { value: after };
     return { waitingFor: 'all nodes to answer', onTimeout: () => after };
   };
   return waitUntil({ purpose: 'report', timeoutMs: readRetryTimeoutMs, pollMs: pollIntervalMs, poll }, context);
@@ -59,20 +59,20 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);
     const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
-      elsewhere: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests).map((guest) =>
+      displacedGuests: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests).map((guest) =>
         explainStayOnNewerRelease(guest, cluster),
       ),
       oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
       ),
       ...(await findSilent()),
-      ...(unseen.length === 0 ? {} : { unseen: unseen.join('; ') }),
+      ...(unseen.length === 0 ? {} : { uncheckedReason: unseen.join('; ') }),
       starting,
     };
   } catch (error) {
     if (!isTransientError(error)) throw error;
     // The guests could not be checked, but the result still lists the nodes that are unreachable.
-    return { elsewhere: [], oldQemu: [], ...(await findSilent()), unseen: error.message, starting: false };
+    return { displacedGuests: [], oldQemu: [], ...(await findSilent()), uncheckedReason: error.message, starting: false };
   }
 }
 
@@ -81,14 +81,16 @@ function explainStayOnNewerRelease(guest: GuestInUnexpectedState, cluster: Clust
   return why === undefined ? guest : { ...guest, onNewerRelease: true, why };
 }
 
-function listUnreachableNodes(results: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<PostRunGuestCheck, 'silent'> {
-  const silent = results.flatMap(([node, vms]) => ('silent' in vms ? [{ node, why: vms.silent }] : []));
-  return silent.length === 0 ? {} : { silent };
+function listUnreachableNodes(
+  results: readonly (readonly [node: string, vms: OutdatedQemuResult])[],
+): Pick<PostRunGuestCheck, 'unreachableNodes'> {
+  const unreachableNodes = results.flatMap(([node, vms]) => ('silent' in vms ? [{ node, why: vms.silent }] : []));
+  return unreachableNodes.length === 0 ? {} : { unreachableNodes };
 }
 
 /**
- * The VMIDs on a node that run an outdated QEMU. `silent` holds the error if the node is unreachable. `hasBooted` is true if the node has
- * rebooted since it was patched, in which case the cluster-wide status of its guests is stale.
+ * The VMIDs on a node that run an outdated QEMU. `unreachableNodes` holds the error if the node is unreachable. `hasBooted` is true if the
+ * node has rebooted since it was patched, in which case the cluster-wide status of its guests is stale.
  */
 type OutdatedQemuResult =
   | (QueryResult<readonly number[]> & { readonly hasBooted: boolean })

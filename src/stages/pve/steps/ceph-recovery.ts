@@ -11,7 +11,7 @@ import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from '.
 export interface CephRecoveryStatus {
   readonly problems: readonly string[];
   /** True if the only problem is that Ceph is still recovering data, which finishes without intervention. */
-  readonly heals: boolean;
+  readonly isRecovering: boolean;
   /** The daemons that have not rejoined, if they are the only problem and Ceph works without them. */
   readonly expendable?: readonly string[];
   readonly hasDownOsds?: boolean;
@@ -27,16 +27,16 @@ export async function checkCephRecovery(
   context: RunContext,
 ): Promise<CephRecoveryStatus> {
   const status = await readCephStatus(getLocalShell(context));
-  if (!status.known) return { problems: [status.why], heals: false };
+  if (!status.known) return { problems: [status.why], isRecovering: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
   const hasDownOsds = status.value.osdsUp < status.value.osds;
   if (unsettled !== undefined)
-    return { problems: [unsettled], heals: findUncleanPlacementGroups(status.value)?.passes === true, hasDownOsds };
+    return { problems: [unsettled], isRecovering: findUncleanPlacementGroups(status.value)?.passes === true, hasDownOsds };
   const facts = await readCephFacts(getLocalShell(context), status.value);
-  if (!facts.known) return { problems: [facts.why], heals: false };
-  if (facts.value.kind === 'absent') return { problems: ['Ceph is no longer configured'], heals: false };
+  if (!facts.known) return { problems: [facts.why], isRecovering: false };
+  if (facts.value.kind === 'absent') return { problems: ['Ceph is no longer configured'], isRecovering: false };
   const expendable = listExpendableCephDaemons(daemons, facts.value);
-  return { problems: listCephDaemonProblems(daemons, facts.value), heals: false, expendable, hasDownOsds };
+  return { problems: listCephDaemonProblems(daemons, facts.value), isRecovering: false, expendable, hasDownOsds };
 }
 
 /**
@@ -45,11 +45,11 @@ export async function checkCephRecovery(
  */
 export async function buildCephWaitResult(
   step: Step,
-  { problems, heals }: CephRecoveryStatus,
+  { problems, isRecovering }: CephRecoveryStatus,
   context: RunContext,
 ): Promise<StepProbeResult> {
   const evidence = problems.join('; ');
-  if (!heals) return { yes: false, evidence };
+  if (!isRecovering) return { yes: false, evidence };
   const isSlow = await warnAboutSlowHealing(step, 'Ceph', problems, context);
   return { yes: false, evidence, alsoMs: healingTimeoutMs, isInterruptible: isSlow, ...(isSlow ? { afterMs: healingPollIntervalMs } : {}) };
 }

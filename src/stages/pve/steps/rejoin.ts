@@ -100,8 +100,8 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
     const isOnlyHealing =
-      problems.length === nodeView.resilveringCount + (ceph.heals ? 1 : 0) + (redundancy.healingSystem === undefined ? 0 : 1);
-    const healingSystem = ceph.heals ? 'Ceph' : (redundancy.healingSystem ?? 'ZFS');
+      problems.length === nodeView.resilveringCount + (ceph.isRecovering ? 1 : 0) + (redundancy.healingSystem === undefined ? 0 : 1);
+    const healingSystem = ceph.isRecovering ? 'Ceph' : (redundancy.healingSystem ?? 'ZFS');
     const awaitsOnlyBroadcast = open.every((problem) => clusterView.problems.includes(problem)) && !isBroadcastWaitOver(step, context);
     const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, healingSystem, problems, context));
     const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
@@ -163,8 +163,8 @@ function toCephProblems({ problems, expendable = [] }: CephRecoveryStatus): read
   );
 }
 
-function findCephAdvice(node: string, { problems, heals, expendable = [], hasDownOsds }: CephRecoveryStatus): string | undefined {
-  if (problems.length === 0 || heals || expendable.length > 0 || hasDownOsds !== true) return undefined;
+function findCephAdvice(node: string, { problems, isRecovering, expendable = [], hasDownOsds }: CephRecoveryStatus): string | undefined {
+  if (problems.length === 0 || isRecovering || expendable.length > 0 || hasDownOsds !== true) return undefined;
   return `start the OSDs of ${node} that ceph osd tree shows as down; if a disk has failed, run ceph osd out ID and let Ceph recover; then: proxroll resume`;
 }
 
@@ -364,9 +364,9 @@ async function checkCephAfterTurn(step: WaitForNodeRecoveryStep, context: RunCon
   // expected.
   if (daemons === undefined) {
     const facts = ceph.known ? ceph : await readCephFacts(getLocalShell(context));
-    if (!facts.known) return { problems: [facts.why], heals: false };
+    if (!facts.known) return { problems: [facts.why], isRecovering: false };
     daemons = facts.value.kind === 'absent' ? [] : listCephDaemonsInService(facts.value, node);
   }
-  if (daemons.length === 0) return { problems: [], heals: false };
+  if (daemons.length === 0) return { problems: [], isRecovering: false };
   return checkCephRecovery(daemons, mayHaveRebooted(step, context) && daemons.some(({ type }) => type === 'osd'), context);
 }

@@ -62,7 +62,7 @@ export async function readDeviceRestartImpact(
   const { cluster } = await refreshClusterState(context);
   const network = await pauseRunOnUnifiControllerError(step, readNetworkTopology(controller, cluster, context.runtime));
   const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, cluster);
-  const outage = against && { why: against.why, fix: against.lift ?? 'restart it by hand', transient: mayPass === true };
+  const outage = against && { why: against.why, fix: against.remedy ?? 'restart it by hand', transient: mayPass === true };
   return { network, dependency: knownValue({ kind: 'network', ...omitUndefined({ outage }) }) };
 }
 

@@ -43,7 +43,7 @@ test('separates and sorts guests, nodes and storages, and ignores other resource
     shared: true,
     available: true,
     content: ['backup', 'images', 'iso', 'rootdir', 'snippets', 'vztmpl'],
-    room: { totalBytes: 270553174016, freeBytes: 232531918848 },
+    capacity: { totalBytes: 270553174016, freeBytes: 232531918848 },
   });
 });
 

@@ -155,7 +155,7 @@ testDecisions([
       policies: { 101: 'migrate-with-disks' },
       cluster: {
         storages: knownValue(
-          ['pve1', 'pve2'].map((name) => storage(name, 'local-lvm', { room: { totalBytes: 100 * gib, freeBytes: 100 * gib } })),
+          ['pve1', 'pve2'].map((name) => storage(name, 'local-lvm', { capacity: { totalBytes: 100 * gib, freeBytes: 100 * gib } })),
         ),
       },
       journal: [operation('disk-migration 102 pve1 pve2')],

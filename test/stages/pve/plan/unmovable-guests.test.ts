@@ -31,7 +31,7 @@ test('advises the migrate policy only for a guest that can be migrated', () => {
     plan: buildClusterPlan(cluster, settings, []),
     findings: runPreflightChecks(cluster, settings, { when: 'start' }),
   };
-  const advice = ['web', 'nas'].map((name) => explainSkippedNodesAndGuests(name, checked, settings)?.at(-1)?.lift);
+  const advice = ['web', 'nas'].map((name) => explainSkippedNodesAndGuests(name, checked, settings)?.at(-1)?.remedy);
   assert.deepEqual(advice, ['guests.by_vmid.101: migrate', '']);
 });
 

@@ -28,7 +28,7 @@ test('suggests the smallest fix for missing memory: how much on which node, or w
   assert.deepEqual(more, []);
   assert.equal(reason?.subject, 'pve1');
   assert.match(reason.why, /guests of pve1 do not fit/);
-  assert.equal(reason.lift, 'free 3 GiB on pve2, or allow vm 101 to be stopped (guests.by_vmid.101: shutdown)');
+  assert.equal(reason.remedy, 'free 3 GiB on pve2, or allow vm 101 to be stopped (guests.by_vmid.101: shutdown)');
   assert.deepEqual(asked('101', crowded), [reason]);
 });
 
@@ -40,22 +40,22 @@ test('explains why a guest is tied to its node, and what would free it', () => {
   const tied = clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
   assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
-  assert.match(reason?.lift ?? '', /guests\.by_vmid\.101: shutdown/);
+  assert.match(reason?.remedy ?? '', /guests\.by_vmid\.101: shutdown/);
 });
 
 test('explains that a guest stays because of its policy', () => {
   const [reason] = asked('101', clusterState({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
-  assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', lift: 'guests.by_vmid.101: migrate' });
+  assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', remedy: 'guests.by_vmid.101: migrate' });
 });
 
 test('explains why a node is excluded, and suggests nothing for a node that is up to date', () => {
   const some = clusterState({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
-    { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'remove pve1 from excluded_nodes' },
+    { subject: 'pve1', why: 'excluded by excluded_nodes', remedy: 'remove pve1 from excluded_nodes' },
   ]);
-  assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', lift: '' }]);
+  assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', remedy: '' }]);
   assert.deepEqual(asked('102', some), [
-    { subject: 'vm 102', why: 'the guest is not migrated, because pve2 is skipped: nothing pending, no reboot due', lift: '' },
+    { subject: 'vm 102', why: 'the guest is not migrated, because pve2 is skipped: nothing pending, no reboot due', remedy: '' },
   ]);
 });
 

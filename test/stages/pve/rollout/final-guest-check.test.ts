@@ -17,7 +17,7 @@ const move: PlannedGuestMigration = { vmid: 101, title, from: 'pve1', to: 'pve2'
 const plan: Plan = {
   takenAtMs: 0,
   nodePlans: [track('pve1', { guests: [{ vmid: 101, title, method: 'live-migration' }], out: [move], back: [] })],
-  left: [],
+  skippedMachines: [],
   moves: { kind: 'planned', movedBytes: 0, boundBytes: 0, without: { movedBytes: 0, stranded: [] }, spare: [] },
 };
 const guestMove = (from: string, to: string, end: GuestMove['end']): GuestMove => ({
@@ -95,17 +95,17 @@ for (const [description, state, who, returns, why] of cases)
   });
 
 const after = {
-  elsewhere: [
+  displacedGuests: [
     { vmid: 101, title: 'vm 101 (web)', on: 'pve2', planned: 'pve1', why: 'pve1: it is on hold' },
     { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', why: 'the HA manager has it there' },
   ],
   oldQemu: [{ vmid: 103, title: 'vm 103 (mail)', on: 'pve3' }],
-  unseen: 'pve4: no route',
+  uncheckedReason: 'pve4: no route',
 };
 
 test('treats a placement by the HA manager as informational, whatever its wording', () => {
   const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
-  const state = { elsewhere: [guest], oldQemu: [] };
+  const state = { displacedGuests: [guest], oldQemu: [] };
   assert.deepEqual(listPostRunGuestProblems(state, []), []);
   assert.deepEqual(listPostRunGuestNotices(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
 });
@@ -123,7 +123,7 @@ test('separates problems from remarks', () => {
 
 test('omits a guest whose temporary change is already reported', () => {
   const temporaryChange = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (web)', home: 'pve1', to: 'pve2' } as const;
-  assert.deepEqual(listPostRunGuestProblems({ ...after, unseen: 'pve4: no route' }, [temporaryChange]), [
+  assert.deepEqual(listPostRunGuestProblems({ ...after, uncheckedReason: 'pve4: no route' }, [temporaryChange]), [
     'some guests could not be checked: pve4: no route',
   ]);
 });

@@ -18,7 +18,7 @@ import type { NodeFacts } from '../../../../model/cluster/node.ts';
 export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone') return [];
-  if (membership.unheard !== undefined) return describeIsolatedNode(membership.unheard, context);
+  if (membership.noContactReason !== undefined) return describeIsolatedNode(membership.noContactReason, context);
   if (!membership.quorum.known)
     return buildReadFailureFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
   const quorum = membership.quorum.value;

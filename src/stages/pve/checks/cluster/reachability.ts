@@ -68,6 +68,6 @@ function explainSshFailure(
 export const checkNodesOnline: PreflightCheck = (context) => {
   const { membership, nodes } = context.cluster;
   // A node that has not joined its cluster cannot tell whether the other nodes are online.
-  if (membership.kind === 'cluster' && membership.unheard !== undefined) return [];
+  if (membership.kind === 'cluster' && membership.noContactReason !== undefined) return [];
   return nodes.filter((node) => !node.online).map((node) => describeOfflineNode(node, context));
 };

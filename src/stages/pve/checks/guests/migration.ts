@@ -39,7 +39,7 @@ import { checkHaTargetReleases, checkReturnFromNewerRelease } from './mixed-rele
 /** Checks that nothing ties a guest to its node and that at least one other node can run it. */
 export const checkGuestsCanMigrate: PreflightCheck = (context) => {
   const { membership } = context.cluster;
-  if (membership.kind === 'lone' || membership.unheard !== undefined) return [];
+  if (membership.kind === 'lone' || membership.noContactReason !== undefined) return [];
   // A node whose release is unknown has no valid target at all. Another check reports that once, instead of once per guest.
   const nodes = context.checkedNodes
     .filter((node) => getPveRelease(node).known)

@@ -7,7 +7,7 @@ import { cephJsonCommand } from './command.ts';
 
 export interface CephStatus extends Pick<
   PresentCephFacts,
-  'health' | 'checks' | 'errors' | 'osds' | 'osdsUp' | 'unsettledPgs' | 'heals' | 'isOnlyRebalancing' | 'monitors'
+  'health' | 'checks' | 'errors' | 'osds' | 'osdsUp' | 'unsettledPgs' | 'isRecovering' | 'isOnlyRebalancing' | 'monitors'
 > {
   /** True if there is a file system or a metadata server. */
   readonly usesCephFs: boolean;
@@ -57,7 +57,7 @@ export const cephStatusQuery: Query<CephStatus> = jsonQuery(
       osds: osdmap.num_osds,
       osdsUp: osdmap.num_up_osds,
       unsettledPgs: unsettled,
-      ...(unsettled > 0 && healing === unsettled ? { heals: true as const } : {}),
+      ...(unsettled > 0 && healing === unsettled ? { isRecovering: true as const } : {}),
       ...(unsettled > 0 && moving === unsettled ? { isOnlyRebalancing: true as const } : {}),
     };
   },

@@ -27,7 +27,7 @@ const nearlyFull = { health: 'HEALTH_WARN', checks: ['OSD_NEARFULL'] };
 const external = { osdsByHost: { ceph1: [0], ceph2: [1], ceph3: [2] } };
 const daemons = [{ type: 'osd', id: '1', host: 'pve2' }] as const;
 const noSpareCopy = { pools: [{ name: 'vms', size: 2, minSize: 2, isErasureCoded: false }] };
-const rebalancing = { unsettledPgs: 1, heals: true, isOnlyRebalancing: true } as const;
+const rebalancing = { unsettledPgs: 1, isRecovering: true, isOnlyRebalancing: true } as const;
 const rebootOfPve2 = { when: 'before-node', node: 'pve2', run: 'r1', temporaryChanges: [], reboots: true } as const;
 const rollingRestart = knownValue([{ upid: 'UPID:1', node: 'pve3', type: 'srvrestart', id: 'pve3-osd', user: 'root@pam', startedAtS: 0 }]);
 

@@ -164,7 +164,7 @@ testCheck('quorum', [
     'an own node that has not heard of its cluster stops the run',
     {
       cluster: clusterState({
-        membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' },
+        membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), noContactReason: 'corosync.conf names pve2' },
       }),
     },
     [
@@ -178,7 +178,7 @@ testCheck('quorum', [
     'what is left of a cluster that the own node was taken out of may be removed',
     {
       cluster: clusterState({
-        membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: '/etc/corosync/corosync.conf names pve2' },
+        membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), noContactReason: '/etc/corosync/corosync.conf names pve2' },
         nodes: buildThreeNodes('pve1', { corosyncConfig: knownValue({ local: { version: 3, clusterName: 'prod', nodes: [] } }) }),
       }),
     },

@@ -242,6 +242,6 @@ const pgStates: readonly (readonly [state: string, heals: boolean, isOnlyRebalan
 for (const [state, ...expected] of pgStates)
   test(`classifies a placement group that is ${state}`, () => {
     const pgmap = { num_pgs: 1, pgs_by_state: [{ state_name: state, count: 1 }] };
-    const { heals = false, isOnlyRebalancing = false } = parsed(cephStatusQuery, JSON.stringify({ ...status, pgmap }));
-    assert.deepEqual([heals, isOnlyRebalancing], expected);
+    const { isRecovering = false, isOnlyRebalancing = false } = parsed(cephStatusQuery, JSON.stringify({ ...status, pgmap }));
+    assert.deepEqual([isRecovering, isOnlyRebalancing], expected);
   });
