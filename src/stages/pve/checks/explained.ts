@@ -223,7 +223,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Probl
   'guest-locks': {
     means: 'A guest is locked, usually by a backup or snapshot.',
     fix: 'Wait for the task to finish. If you are sure that no task is running, remove the stale lock with `qm unlock VMID` or `pct unlock VMID`.',
-    more: 'proxroll removes only the locks that its own migrations and snapshots left behind after a power failure. Hibernated guests stay where they are.',
+    more: 'proxroll removes only the locks that its own migrations left behind after a power failure, and those of its own failed snapshots. Hibernated guests stay where they are.',
   },
   'guest-policy': {
     means:
