@@ -46,7 +46,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     (text) => [text],
   ),
   ...same(
-    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled didCommandFailBeforeTouchingGuest stripErrorPrefix maskNumbersInKernelMessage',
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport didCommandFailBeforeTouchingGuest stripErrorPrefix maskNumbersInKernelMessage',
     (text) => [text],
   ),
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),

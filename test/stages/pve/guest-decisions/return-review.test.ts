@@ -426,7 +426,7 @@ const leftInRollback =
   'skip 101: its rollback did not finish, so only some of its disks may have been rolled back | fix the cause, then on pve1: qm unlock 101; qm rollback 101 before && qm start 101';
 const stoppedForNas = (details: { readonly rollbackTo?: string }, onBehalfOf = 'vm 100 (nas)'): World => ({
   guests: [on('pve1', 101, down), on('pve2', 100, down)],
-  journal: [serverOffline, ...shutDown(101, { onBehalfOf: onBehalfOf }), changed(5, 'guest-stopped', 100, { home: 'pve2', ...details })],
+  journal: [serverOffline, ...shutDown(101, { onBehalfOf }), changed(5, 'guest-stopped', 100, { home: 'pve2', ...details })],
 });
 
 testReturns([

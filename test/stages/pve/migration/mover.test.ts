@@ -12,7 +12,7 @@ world: three-nodes
 due: [pve1]
 config: { deadlines: { drain: 15 }, guests: { by_vmid: { '101': restart } } }
 do:
-  - { when: guest 101 stops, node: pve1, link: cut }
+  - { when: +4s after pve/pve1/drain started, node: pve1, link: cut }
   - { when: +90m after guest 101 stops, node: pve1, link: mended }
 expect: { run: paused }`,
       'no-quorum.yaml',
