@@ -120,7 +120,7 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
   if (code === 'undrain.not-ready') rebootIntoNewRelease(world, ending);
-  for (const { vmid } of listStrandedConsumers(world, ending)) injectFault(context, operatorFaults.stopsGuest(vmid));
+  for (const { vmid } of [...listStrandedConsumers(world, ending), ...listDisplacedBlockers(world, ending)]) injectFault(context, operatorFaults.stopsGuest(vmid));
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -165,6 +165,14 @@ function listStrandedConsumers(world: World, ending: ScenarioEnding): readonly S
         const isReported = messages.some((text) => text.includes(`serves storage ${id},`) && text.includes('would hang'));
         return isReported && (wasDisplacedByFault(server, world) || wasDisplacedByFault(guest, world));
       }),
+  );
+}
+
+/** A fault can bring a guest with the policy `block` to a node that has to reboot. The advice is to stop that guest. */
+function listDisplacedBlockers(world: World, ending: ScenarioEnding): readonly SimGuest[] {
+  const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.headline ?? '']);
+  return world.guests.all.filter(
+    (guest) => guest.up && wasDisplacedByFault(guest, world) && messages.includes(`${guest.title} keeps ${guest.node} from rebooting`),
   );
 }
 

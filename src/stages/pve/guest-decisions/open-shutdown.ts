@@ -56,9 +56,17 @@ export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, clu
   return consumer.vmid !== server.vmid && listRequiredStorages(consumer).some((storage) => served.includes(storage));
 }
 
-function listStoppedConsumers(server: GuestFacts, { run, cachedCluster }: Situation): readonly GuestFacts[] {
+function listStoppedConsumers(server: GuestFacts, { run, cachedCluster }: Pick<Situation, 'run' | 'cachedCluster'>): readonly GuestFacts[] {
   const stopped = listVmidsAwaitingStart(run.temporaryChanges);
   return valueOrDefault(cachedCluster.guests, []).filter(
     (guest) => stopped.includes(guest.vmid) && usesStorageOfGuest(guest, server, cachedCluster),
   );
+}
+
+/** Returns whether guests have to stay stopped because the server that stores their disks was asked to shut down, and may still do so. */
+export function isAnyConsumerHeld(situation: Pick<Situation, 'run' | 'timeline' | 'cachedCluster'>): boolean {
+  return valueOrDefault(situation.cachedCluster.guests, []).some((guest) => {
+    const state = deriveGuestState(situation, guest.vmid);
+    return state.state === 'stopping' && state.wasDelivered && listStoppedConsumers(guest, situation).length > 0;
+  });
 }

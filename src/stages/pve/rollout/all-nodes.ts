@@ -129,6 +129,8 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   const { nodesDone, steps, manualNode } = context.state();
   // A drain run that continued without its only node would finish as if it had succeeded.
   if (node === manualNode) return false;
+  // A run that had finished would never start these guests.
+  if (isAnyConsumerHeld({ run: context.state(), timeline: readTimeline(context), cachedCluster: context.getClusterState() })) return false;
   const before = nodesDone.filter((done) => done.givenUp).length;
   const hasUpgradeStarted = [...steps.values()].some(
     ({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting',

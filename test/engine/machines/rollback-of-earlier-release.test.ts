@@ -1,0 +1,30 @@
+/** Each journal in `rollback-journals/` was written by the release in its name, in the scenario beside it. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parseScenario } from '../../../sim/scenario/scenario.ts';
+import { playScenario } from '../../journal-fixtures.ts';
+
+const run = '20260301-0400-0a84';
+const read = (name: string): string => readFileSync(new URL(`rollback-journals/${name}`, import.meta.url), 'utf8');
+
+/** These releases recorded no uptime, so the snapshot's age is uncertain, and only a rollback that has begun is completed. */
+const outcomesByStep = {
+  'shut-down': { result: /was not rolled back automatically/, snapshots: [`proxroll-${run}`] },
+  'roll-back': { result: /run resumed[^]*prove: done[^]*drop-snapshot: done/, snapshots: [] },
+  start: { result: /run resumed[^]*prove: done[^]*drop-snapshot: done/, snapshots: [] },
+};
+
+for (const release of ['0.2.0', '0.3.0', '0.4.0'])
+  for (const [step, { result, snapshots }] of Object.entries(outcomesByStep))
+    test(`finishes a run of ${release} that was killed in the step "${step}" of a rollback`, async () => {
+      const scenario = parseScenario(read(`killed-in-${step}.yaml`), step);
+      const { rehearsal } = await playScenario(scenario, { life: 2, run, text: read(`killed-in-${step}.${release}.jsonl`) });
+      // The current code logged its own events before the old journal replaced them.
+      assert.deepEqual(
+        rehearsal.problems.filter((text) => !text.endsWith('was logged, but is missing from the journal on disk')),
+        [],
+      );
+      assert.match(rehearsal.log.join('\n'), result);
+      assert.deepEqual(rehearsal.world.guest(120).snapshots, snapshots);
+    });
