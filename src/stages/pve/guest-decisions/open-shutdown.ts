@@ -5,7 +5,7 @@ import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { measureAge } from '../../../model/time/age.ts';
-import type { StoppingGuestState } from './guest-state.ts';
+import { type StoppingGuestState, deriveGuestState } from './guest-state.ts';
 import type { GuestRef, Situation } from './situation.ts';
 
 /** How long the run waits for a guest after the last shutdown request. Other guests may be down during this wait. */

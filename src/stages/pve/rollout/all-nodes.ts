@@ -26,6 +26,8 @@ import {
 import { endTurnDisruptions, getTurnOutcome } from '../../../engine/safety/disruptions.ts';
 import { maintainNodeManually } from './manual-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.

@@ -4,11 +4,27 @@ import { unknownValue } from '../../../../src/model/query-result.ts';
 import {
   assessShutdown,
   findStorageServer,
+  isAnyConsumerHeld,
   isWithinGracePeriod,
   usesStorageOfGuest,
 } from '../../../../src/stages/pve/guest-decisions/open-shutdown.ts';
 import { volume } from '../../../builders.ts';
-import { down, justUnder, minutesAgo, nas, on, shutDown, situate, task, testRows, type World } from './rounds.ts';
+import {
+  changed,
+  down,
+  failed,
+  justUnder,
+  minutesAgo,
+  nas,
+  on,
+  operated,
+  shutDown,
+  situate,
+  task,
+  testRows,
+  timedOut,
+  type World,
+} from './rounds.ts';
 import { minuteMs, wallNowMs } from './situations.ts';
 
 const vm = [on('pve1')];
@@ -87,4 +103,14 @@ test('a guest depends on a server if any of its disks is there, but never on its
     guests.map((guest) => usesStorageOfGuest(guest, server, cachedCluster)),
     [true, false, false],
   );
+});
+
+test('holds consumers only while a delivered shutdown request of their server is open', () => {
+  const isHeld = (...journal: NonNullable<World['journal']>): boolean =>
+    isAnyConsumerHeld(situate({ guests: [server, consumer], journal }));
+  const asked = changed(5, 'guest-stopped', 100, { home: 'pve1' });
+  assert.equal(isHeld(...shutDown(102), asked, ...operated(5, 'shutdown', 'pve1', timedOut, 100)), true);
+  assert.equal(isHeld(asked, ...operated(5, 'shutdown', 'pve1', timedOut, 100)), false);
+  assert.equal(isHeld(...shutDown(102), asked, ...operated(5, 'shutdown', 'pve1', failed, 100)), false);
+  assert.equal(isHeld(...shutDown(102), ...shutDown(100)), false);
 });
