@@ -103,7 +103,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   )
     return 'automatic HA rebalancing is still disabled';
   const closed = world.allMachines.find((machine) =>
-    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, world, reported)),
+    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, { world, journal, facts }, reported)),
   );
   if (closed !== undefined) return `datastores of ${closed.name} are still offline`;
   const unserved = world.allMachines.find(
@@ -209,8 +209,21 @@ function listClosedDatastores({ serving }: SimNode): readonly string[] {
  * A datastore in a guest that is stopped, or whose kernel hangs, cannot be reopened, so the final report must explain how to do it by
  * hand. Whether the guest should be running is checked separately.
  */
-function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, reported: readonly string[]): boolean {
-  const isDown = guests.all.some(({ inside, up, hangs }) => inside?.name === name && (!up || hangs));
+function isReportedAsClosed(
+  store: string,
+  { name }: SimNode,
+  { world, journal, facts }: Pick<RunHistory, 'world' | 'journal' | 'facts'>,
+  reported: readonly string[],
+): boolean {
+  // What counts is the server's state when the run ended. Its node may have started it since.
+  const endedAtMs = journal.at(-1)?.atMs ?? 0;
+  const wasStopped = (vmid: number): boolean =>
+    facts
+      .filter(
+        ({ atMs, event }) => atMs <= endedAtMs && (event.type === 'guest.stopped' || event.type === 'guest.runs') && event.vmid === vmid,
+      )
+      .at(-1)?.event.type === 'guest.stopped';
+  const isDown = world.guests.all.some(({ vmid, inside, hangs }) => inside?.name === name && (wasStopped(vmid) || hangs));
   return (
     isDown && reported.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
   );

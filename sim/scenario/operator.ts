@@ -120,7 +120,8 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
   if (code === 'undrain.not-ready') rebootIntoNewRelease(world, ending);
-  for (const { vmid } of [...listStrandedConsumers(world, ending), ...listDisplacedBlockers(world, ending)]) injectFault(context, operatorFaults.stopsGuest(vmid));
+  for (const { vmid } of [...listStrandedConsumers(world, ending), ...listDisplacedBlockers(world, ending)])
+    injectFault(context, operatorFaults.stopsGuest(vmid));
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -137,6 +138,10 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
       guest.shutdownMs = undefined;
     // This stands for `qm unlock` on a running guest whose migration was interrupted.
     if (guest.up && guest.lock === 'migrate' && !hasRunningTask(guest, world)) guest.lock = undefined;
+    if (isAdvisedToUnlockAfterSnapshot(guest, ending) && !hasRunningTask(guest, world)) {
+      guest.lock = undefined;
+      world.ha.scheduleRound();
+    }
     if (!(isLost(guest, code, isNamedInEnding(guest, ending)) || servesNamedStorage(guest, ending, world)) || guest.up || !node.alive)
       continue;
     // This stands for `qm unlock` and `qm start` or `pct start` after a power failure during a migration.
@@ -172,7 +177,10 @@ function listStrandedConsumers(world: World, ending: ScenarioEnding): readonly S
 function listDisplacedBlockers(world: World, ending: ScenarioEnding): readonly SimGuest[] {
   const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.headline ?? '']);
   return world.guests.all.filter(
-    (guest) => guest.up && wasDisplacedByFault(guest, world) && messages.includes(`${guest.title} keeps ${guest.node} from rebooting`),
+    (guest) =>
+      guest.up &&
+      wasDisplacedByFault(guest, world) &&
+      messages.some((text) => text.startsWith(`${guest.title} (`) && text.includes(` keeps ${guest.node} from rebooting`)),
   );
 }
 
@@ -224,6 +232,11 @@ function isNamedInEnding({ title }: SimGuest, ending: ScenarioEnding): boolean {
 function servesNamedStorage({ vmid }: SimGuest, ending: ScenarioEnding, { storages }: World): boolean {
   const text = ending.kind === 'blocked' ? undefined : 'headline' in ending ? ending.headline : '';
   return storages.all.some(({ id, servedBy }) => servedBy === vmid && (text?.includes(`storage ${id} `) ?? true));
+}
+
+/** A guest stays locked if the deletion of its snapshot fails again during the clean-up. */
+function isAdvisedToUnlockAfterSnapshot({ vmid, lock }: SimGuest, ending: ScenarioEnding): boolean {
+  return lock === 'snapshot-delete' && 'advice' in ending && new RegExp(` unlock ${vmid}\\b`).test(ending.advice ?? '');
 }
 
 function hasRunningTask({ vmid }: SimGuest, { tasks }: World): boolean {
