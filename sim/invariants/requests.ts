@@ -49,7 +49,11 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
   const plan = journal.flatMap(({ event }) => (event.type === 'plan.made' || event.type === 'plan.revised' ? [event.plan] : [])).at(-1);
   for (const { node: name, steps, set } of [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])]) {
     const machine = world.findNode(name) ?? world.findMachine(name);
-    if (machine === undefined || past.some((event) => event.type === 'node.done' && event.node === name)) continue;
+    // A machine whose turn had already failed would not have been patched without the cancellation either.
+    const isOver = past.some(
+      (event) => (event.type === 'node.done' && event.node === name) || (event.type === 'steps.planned' && event.wave === `undo:${name}`),
+    );
+    if (machine === undefined || isOver) continue;
     const received = (action: string): boolean =>
       world.log.commands.some((command) => command.machine === name && command.action === action);
     const lacksUpgrade = (set?.changes.length ?? 0) > 0 && machine.apt.upgradable.length > 0 && !received('upgrade');

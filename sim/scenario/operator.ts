@@ -120,8 +120,9 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
   if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
   if (code === 'undrain.not-ready') rebootIntoNewRelease(world, ending);
-  for (const { vmid } of [...listStrandedConsumers(world, ending), ...listDisplacedBlockers(world, ending)])
-    injectFault(context, operatorFaults.stopsGuest(vmid));
+  for (const { vmid } of listStrandedConsumers(world, ending)) injectFault(context, operatorFaults.stopsGuest(vmid));
+  for (const { vmid, shutdownMs } of listBlockingGuests(world, ending))
+    injectFault(context, shutdownMs === 'never' ? operatorFaults.killsGuest(vmid) : operatorFaults.stopsGuest(vmid));
   // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
@@ -173,14 +174,12 @@ function listStrandedConsumers(world: World, ending: ScenarioEnding): readonly S
   );
 }
 
-/** A fault can bring a guest with the policy `block` to a node that has to reboot. The advice is to stop that guest. */
-function listDisplacedBlockers(world: World, ending: ScenarioEnding): readonly SimGuest[] {
-  const messages = 'why' in ending ? [] : (ending.blockers ?? [ending.headline ?? '']);
+/** A guest with the policy `block` can get in the way of a run that has begun, if it is moved or its node turns out to need a reboot. */
+function listBlockingGuests(world: World, ending: ScenarioEnding): readonly SimGuest[] {
+  const headlines = ending.kind === 'paused' ? (ending.headline ?? '').split('; ') : [];
   return world.guests.all.filter(
-    (guest) =>
-      guest.up &&
-      wasDisplacedByFault(guest, world) &&
-      messages.some((text) => text.startsWith(`${guest.title} (`) && text.includes(` keeps ${guest.node} from rebooting`)),
+    ({ up, title, node }) =>
+      up && headlines.some((text) => text.startsWith(`${title} (`) && text.endsWith(` keeps ${node} from rebooting`)),
   );
 }
 
