@@ -37,6 +37,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
   const steps = new Map<StepId, Step>();
   const open = new Map<StepId, number>();
   const atPause = new Set<StepId>();
+  const previousRevertSteps = new Map<StepId, StepId | undefined>();
   const findLateness = (step: StepId, atMs: number): string | undefined => {
     const sinceMs = open.get(step);
     const planned = steps.get(step);
@@ -67,8 +68,9 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
       for (const step of open.keys()) open.set(step, Infinity);
     switch (event.type) {
       case 'steps.planned':
-        for (const step of event.steps) {
+        for (const [index, step] of event.steps.entries()) {
           steps.set(step.id, step);
+          previousRevertSteps.set(step.id, event.wave === 'put-back' ? event.steps[index - 1]?.id : undefined);
           if (event.wave === 'put-back') atPause.add(step.id);
           // The steps of a failed machine end before its temporary changes are reverted.
           if (event.wave !== 'put-back') continue;
@@ -76,9 +78,13 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
           if (what !== undefined) return what;
         }
         break;
-      case 'step.started':
+      case 'step.started': {
+        // Revert steps run one after another, and one that fails ends with only a warning.
+        const what = closeSteps(({ id }) => id === previousRevertSteps.get(event.step), atMs);
+        if (what !== undefined) return what;
         open.set(event.step, atMs);
         break;
+      }
       case 'step.done': {
         const what = findLateness(event.step, atMs);
         if (what !== undefined) return what;
