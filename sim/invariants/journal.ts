@@ -217,13 +217,15 @@ function isReportedAsClosed(
 ): boolean {
   // What counts is the server's state when the run ended. Its node may have started it since.
   const endedAtMs = journal.at(-1)?.atMs ?? 0;
-  const wasStopped = (vmid: number): boolean =>
-    facts
+  const wasStopped = ({ vmid }: SimGuest): boolean => {
+    const last = facts
       .filter(
         ({ atMs, event }) => atMs <= endedAtMs && (event.type === 'guest.stopped' || event.type === 'guest.runs') && event.vmid === vmid,
       )
-      .at(-1)?.event.type === 'guest.stopped';
-  const isDown = world.guests.all.some(({ vmid, inside, hangs }) => inside?.name === name && (wasStopped(vmid) || hangs));
+      .at(-1);
+    return last === undefined ? world.spec.guests?.[vmid]?.status === 'stopped' : last.event.type === 'guest.stopped';
+  };
+  const isDown = world.guests.all.some((guest) => guest.inside?.name === name && (wasStopped(guest) || guest.hangs));
   return (
     isDown && reported.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
   );
