@@ -50,9 +50,8 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
   for (const { node: name, steps, set } of [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])]) {
     const machine = world.findNode(name) ?? world.findMachine(name);
     // A machine whose turn had already failed would not have been patched without the cancellation either.
-    const isOver = past.some(
-      (event) => (event.type === 'node.done' && event.node === name) || (event.type === 'steps.planned' && event.wave === `undo:${name}`),
-    );
+    const hadFailed = journal.some(({ atMs, event }) => atMs <= fromMs && event.type === 'steps.planned' && event.wave === `undo:${name}`);
+    const isOver = hadFailed || past.some((event) => event.type === 'node.done' && event.node === name);
     if (machine === undefined || isOver) continue;
     const received = (action: string): boolean =>
       world.log.commands.some((command) => command.machine === name && command.action === action);
