@@ -159,7 +159,7 @@ test('the decisions about guests are synchronous, and see no port and no run con
   );
 });
 
-test('only one file asks a guest to stop, move or start', () => {
+test('only one file issues the commands that shut down, restart, migrate or start a guest', () => {
   const asking = engineAndStages.filter(({ text }) => /(?<!function )\b(guest(Shutdown|Restart|Start)|\w+Migration)Argv\(/.test(text));
   assert.deepEqual(
     asking.map(({ path }) => path),

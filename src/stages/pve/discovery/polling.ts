@@ -29,11 +29,8 @@ export async function hasPmxcfsChanged(before: string | undefined, context: RunC
 
 /** Describes the last poll of all guests. Times are values of the monotonic `clock.elapsed()`. */
 export interface GuestPollState {
-  /** A description of what the step was waiting for. */
-  readonly evidence: string;
   /**
    * The comma-separated VMIDs of the guests that the step has been waiting for since `sinceMs`. A change in this list counts as progress.
-   * The description in `evidence` is unsuitable for that, because it changes whenever an HA service changes state.
    */
   readonly waitingVmids: string;
   readonly sinceMs: number;
@@ -49,7 +46,6 @@ export interface GuestPollState {
 }
 
 export const initialGuestPollState: GuestPollState = {
-  evidence: '',
   waitingVmids: '',
   sinceMs: 0,
   operations: 0,
@@ -65,7 +61,6 @@ const shortIntervalMs = 2000;
 const idleIntervalMs = 30_000;
 
 interface PollResult {
-  readonly evidence: string;
   readonly waiting: readonly { readonly vmid: number }[];
   readonly operations: number;
   /**
@@ -92,15 +87,10 @@ export function isGuestPollDue(now: number, operations: number, last: GuestPollS
   return operations !== last.operations || now >= last.nextMs;
 }
 
-export function recordGuestPoll(
-  now: number,
-  { evidence, waiting, operations, waitsFor, files }: PollResult,
-  last: GuestPollState,
-): GuestPollState {
+export function recordGuestPoll(now: number, { waiting, operations, waitsFor, files }: PollResult, last: GuestPollState): GuestPollState {
   const waitingVmids = waiting.map(({ vmid }) => vmid).join(',');
   const sinceMs = waitingVmids === last.waitingVmids && last !== initialGuestPollState ? last.sinceMs : now;
   return {
-    evidence,
     waitingVmids,
     sinceMs,
     operations,

@@ -148,10 +148,6 @@ function scheduleNextListing(outcome: WaitingOutcome, round: Round): void {
   const situation = describeSituation(round);
   const operations = listAwaitedOperations(situation).length;
   const waitsFor = getGuestPollWaitReason(operations, queue.hasIdleGuests, queue.hasFreeSlot);
-  session.lastPoll = recordGuestPoll(
-    situation.nowMs,
-    { evidence: outcome.waitingFor, waiting: queue.guests, operations, waitsFor, files },
-    session.lastPoll,
-  );
+  session.lastPoll = recordGuestPoll(situation.nowMs, { waiting: queue.guests, operations, waitsFor, files }, session.lastPoll);
   session.lastListing = outcome;
 }

@@ -1,4 +1,4 @@
-/** Carries out guest actions, and decides nothing. This is the only code that asks a guest to stop, move or start. */
+/** Carries out guest actions, and decides nothing. ARCHITECTURE.md lists the few other files that can stop or start a guest. */
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { stopUnit } from '../../../clients/linux/systemd.ts';
 import {

@@ -9,7 +9,6 @@ import {
 
 const waiting = [{ vmid: 101 }];
 const locked = {
-  evidence: 'still on pve1: vm 101, locked (backup)',
   waiting,
   operations: 0,
   waitsFor: 'anything' as const,
@@ -24,9 +23,9 @@ test('polls a locked guest frequently at first, and then backs off', () => {
   assert.equal(later.nextMs - 3 * minuteMs, 6000);
 });
 
-test('resets the backoff when the guests change, but not when only the wording does', () => {
+test('resets the backoff when the guests change, but not when only a cluster file does', () => {
   const first = recordGuestPoll(0, locked, initialGuestPollState);
-  assert.equal(recordGuestPoll(minuteMs, { ...locked, evidence: 'vm 101 (migrate)' }, first).sinceMs, 0);
+  assert.equal(recordGuestPoll(minuteMs, { ...locked, files: 'other counts' }, first).sinceMs, 0);
   assert.equal(recordGuestPoll(minuteMs, { ...locked, waiting: [] }, first).sinceMs, minuteMs);
 });
 
