@@ -36,6 +36,11 @@ export function measureAge(timeline: Timeline, journalTimeMs: number): Age {
   return { ms: Math.max(0, ms), isCertain: isCertain && ms >= 0 };
 }
 
+/** Returns whether a node or guest with this uptime has booted at or after `journalTimeMs`. */
+export function isUptimeWithin(timeline: Timeline, uptimeS: number, journalTimeMs: number): boolean {
+  return uptimeS * 1000 <= measureAge(timeline, journalTimeMs).ms;
+}
+
 /** Returns the real time since `journalTimeMs` in which the run was not paused. */
 export function measureUnpausedMs(timeline: Timeline, journalTimeMs: number, pauses: readonly TimeInterval[]): number {
   const totalMs = measureAge(timeline, journalTimeMs).ms;

@@ -8,20 +8,22 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { writeFileToRunDirectory } from '../../../engine/journal/stored-runs.ts';
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
-import { defineGuestJobStep, type GuestJobTargetAndState, locateStepGuest, readDependenciesOfRunningGuest } from '../steps/guest-jobs.ts';
+import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../steps/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 import { getRollbackProgress, recordUnfinishedRollback, recoverUnfinishedRollback } from './snapshot-repair.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { readGuestUptimeS } from '../../pve/migration/observe.ts';
+import { evaluate } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
 import { defineMachineStep } from '../steps/define-step.ts';
+import { hasStartedSince } from '../../pve/guest-decisions/open-shutdown.ts';
+import { beginRound, createSession } from '../../pve/migration/session.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
@@ -101,9 +103,9 @@ export const shutDownForRollbackHandler = defineMachineStep(
  * Returns whether the guest has been started since this step began. This can happen if the guest's node loses power and then starts the
  * guest automatically at boot.
  */
-async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobTargetAndState, context: RunContext): Promise<boolean> {
-  const upS = await readGuestUptimeS(hostShell, guest);
-  return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
+function hasStartedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
+  const [guest, sinceMs] = [locateStepGuest(step, context), getStepStartMs(step, context)];
+  return evaluate((situation) => hasStartedSince(guest, sinceMs, situation), beginRound(createSession(context)));
 }
 
 export const rollBackGuestHandler = defineGuestJobStep(
@@ -129,7 +131,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
       }
       // A second rollback would discard what the guest has written since it started. If the first rollback never happened, the verification
       // step will find the guest still broken.
-      if (tool.job.kind !== 'failed' && (await hasStartedSince(step, tool, context))) {
+      if (tool.job.kind !== 'failed' && (await hasStartedDuringStep(step, context))) {
         await recordUnfinishedRollback(step, undefined, context);
         return { yes: true, detail: 'the guest has already been started again' };
       }

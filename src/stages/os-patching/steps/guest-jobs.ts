@@ -50,6 +50,12 @@ export function defineGuestJobStep(traits: StepKindProperties, { run, satisfied,
   });
 }
 
+/** Returns the time at which the step began, or that of the last journal entry if it has not begun. */
+export function getStepStartMs({ id }: MachineStep, context: RunContext): number {
+  const state = context.state().steps.get(id);
+  return state?.status === 'in-flight' ? state.startedAtMs : context.state().lastAtMs;
+}
+
 export function locateStepGuest(step: MachineStep, context: RunContext): NamedGuest {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   return { vmid: guest.vmid, kind: guest.kind, title: step.node, node: hostShell.host.name };

@@ -12,7 +12,7 @@ import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { readDependenciesDisruptedByRestart } from './dependencies.ts';
-import { locateStepGuest } from './guest-jobs.ts';
+import { locateStepGuest, getStepStartMs } from './guest-jobs.ts';
 import { readRestartReasons } from '../restart-due.ts';
 import { getListRecordedBeforePatching, defineMachineStep, getShellOnNodeHostingGuest } from './define-step.ts';
 import { decideGuestRollback, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
@@ -74,9 +74,7 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
 const notRestarted = { yes: false, evidence: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
 
 function buildRestartGoal(step: MachineStep, context: RunContext): PowerGoal {
-  const state = context.state().steps.get(step.id);
-  const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : context.state().lastAtMs;
-  return { goal: 'restarted', guest: locateStepGuest(step, context), sinceMs };
+  return { goal: 'restarted', guest: locateStepGuest(step, context), sinceMs: getStepStartMs(step, context) };
 }
 
 function probeGuestRestart(step: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {

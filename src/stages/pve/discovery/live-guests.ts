@@ -14,8 +14,6 @@ import { getHostShell, getLocalShell, type RunContext } from '../../../engine/ru
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { guestStateQuery } from '../clients/guest-state.ts';
 import { guestAutostartTimeoutS, isAutostartingGuests } from './node-selectors.ts';
-import { measureAge } from '../../../model/time/age.ts';
-import { readTimeline } from '../../../engine/journal/timeline.ts';
 
 /**
  * Reads a guest's current status directly from the given node.
@@ -61,11 +59,6 @@ export async function readNodeBootState(node: string, context: RunContext): Prom
     startsGuests: isAutostartingGuests(uptimeS, services.value),
     pveGuestsState: services.value['pve-guests'] ?? 'unknown',
   };
-}
-
-/** Returns whether the node has booted since a time that the run's state holds. */
-export function hasNodeBootedSince(atMs: number, { uptimeS }: Pick<NodeBootState, 'uptimeS'>, context: RunContext): boolean {
-  return uptimeS * 1000 <= measureAge(readTimeline(context), atMs).ms;
 }
 
 /**

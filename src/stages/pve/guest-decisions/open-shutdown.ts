@@ -4,7 +4,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
-import { measureAge } from '../../../model/time/age.ts';
+import { measureAge, isUptimeWithin } from '../../../model/time/age.ts';
 import { type StoppingGuestState, deriveGuestState } from './guest-state.ts';
 import type { GuestRef, Situation } from './situation.ts';
 
@@ -27,23 +27,31 @@ export type ShutdownProgress = 'over' | 'open' | 'expired';
 
 export function assessShutdown(guest: GuestFacts, request: StoppingGuestState, situation: Situation): ShutdownProgress {
   if (!mayGuestBeRunning(guest) || situation.observed.uptimeS(guest) === undefined) return 'over';
-  if (hasStartedSince(guest, request.requestedAtMs, situation)) return 'over';
+  const { requestedAtMs, wasDelivered } = request;
+  const age = measureAge(situation.timeline, requestedAtMs);
+  const hasRestarted = hasStartedSince(guest, requestedAtMs, situation);
   // A guess is not good enough for a server, because its consumers would lose their disks.
-  if (request.wasDelivered && listStoppedConsumers(guest, situation).length > 0) return 'open';
-  return measureAge(situation.timeline, request.requestedAtMs).ms < usualMaxShutdownMs ? 'open' : 'expired';
+  if (wasDelivered && listStoppedConsumers(guest, situation).length > 0)
+    return hasRestarted && (age.isCertain || hasTaskSince(guest, 'start', requestedAtMs, situation)) ? 'over' : 'open';
+  if (hasRestarted) return 'over';
+  return age.ms < usualMaxShutdownMs ? 'open' : 'expired';
 }
 
-/** Returns whether the running guest has been started since the given time. */
-export function hasStartedSince(guest: GuestRef, journalTimeMs: number, { observed, timeline }: Situation): boolean {
-  const age = measureAge(timeline, journalTimeMs);
-  if ((observed.uptimeS(guest) ?? Number.POSITIVE_INFINITY) * 1000 > age.ms) return false;
-  if (guest.kind !== 'qemu') return true;
+/** Returns whether the guest is running and has been started since the given time. */
+export function hasStartedSince(guest: GuestRef, journalTimeMs: number, situation: Situation): boolean {
+  const uptimeS = situation.observed.uptimeS(guest);
+  if (uptimeS === undefined || !isUptimeWithin(situation.timeline, uptimeS, journalTimeMs)) return false;
   // A live migration resets a VM's uptime too, but a shutdown that is in progress continues on the target node.
-  const types = observed
+  if (guest.kind !== 'qemu' || !hasTaskSince(guest, 'migrate', journalTimeMs, situation)) return true;
+  return hasTaskSince(guest, 'start', journalTimeMs, situation);
+}
+
+const taskTypes = { qemu: { start: 'qmstart', migrate: 'qmigrate' }, lxc: { start: 'vzstart', migrate: 'vzmigrate' } } as const;
+
+function hasTaskSince({ vmid, kind }: GuestRef, operation: 'start' | 'migrate', journalTimeMs: number, { observed }: Situation): boolean {
+  return observed
     .tasks()
-    .filter(({ id, startedAtS }) => id === String(guest.vmid) && startedAtS * 1000 >= journalTimeMs)
-    .map(({ type }) => type);
-  return types.includes('qmstart') || !types.includes('qmigrate');
+    .some(({ id, type, startedAtS }) => id === String(vmid) && type === taskTypes[kind][operation] && startedAtS * 1000 >= journalTimeMs);
 }
 
 export function findStorageServer(vmid: number, { cachedCluster }: Pick<Situation, 'cachedCluster'>): GuestFacts | undefined {

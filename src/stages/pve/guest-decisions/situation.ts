@@ -9,7 +9,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
-import { measureAge, type Timeline } from '../../../model/time/age.ts';
+import { measureAge, type Timeline, isUptimeWithin } from '../../../model/time/age.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import type { HaSettleProgress } from '../discovery/ha-settled.ts';
 import type { NodeBootState } from '../discovery/live-guests.ts';
@@ -197,7 +197,7 @@ export function isBlockedFor(situation: Situation, vmid: number, timeoutMs: numb
 }
 
 export function hasBootedSince({ observed, timeline }: Situation, node: string, journalTimeMs: number): boolean {
-  return observed.boot(node).uptimeS * 1000 <= measureAge(timeline, journalTimeMs).ms;
+  return isUptimeWithin(timeline, observed.boot(node).uptimeS, journalTimeMs);
 }
 
 /** Returns a clause that points the user to the log of the guest's last failed operation, or an empty string if there is no log. */

@@ -9,13 +9,15 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
-import { hasNodeBootedSince, isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
+import { isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { isUptimeWithin } from '../../../model/time/age.ts';
 
 const pollIntervalMs = 5000;
 const readRetryTimeoutMs = 15_000;
@@ -105,7 +107,7 @@ async function readOutdatedQemuVms(node: string, context: RunContext): Promise<O
       nodeUptimeQuery,
     ]);
     const doneAtMs = nodesDone.find((done) => done.node === node)?.atMs ?? beganAtMs;
-    const hasBooted = upFor.known && hasNodeBootedSince(doneAtMs, { uptimeS: upFor.value.programsS }, context);
+    const hasBooted = upFor.known && isUptimeWithin(readTimeline(context), upFor.value.programsS, doneAtMs);
     if (!stale.known) return { ...stale, hasBooted };
     if (!vms.known) return { ...vms, hasBooted };
     const pids = new Set(stale.value.map(({ pid }) => pid));

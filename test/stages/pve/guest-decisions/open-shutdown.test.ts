@@ -35,6 +35,10 @@ const hourAhead = {
   nowMs: wallNowMs,
   clockChanges: [{ jumpMs: 60 * minuteMs, isCertain: true, timesBeforeMs: [minutesAgo(65)], timesAfterMs: [wallNowMs] }],
 };
+const uncertain = {
+  nowMs: wallNowMs,
+  clockChanges: [{ jumpMs: 0, isCertain: false, timesBeforeMs: [minutesAgo(5)], timesAfterMs: [wallNowMs] }],
+};
 
 testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
   [
@@ -54,6 +58,17 @@ testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
     ['a shutdown is open for 30 minutes', { guests: vm, ago: justUnder(30) }, 'open'],
     ['a shutdown expires after 30 minutes', { guests: vm, ago: 30 }, 'expired'],
     ['a jump of the clock does not expire a shutdown', { guests: vm, ago: 65, timeline: hourAhead }, 'open'],
+    [
+      "a short uptime does not end a server's shutdown if the age of the request is uncertain",
+      { guests: [server, consumer], journal: shutDown(102), uptimeS: 60, timeline: uncertain },
+      'open',
+    ],
+    [
+      "a start task ends a server's shutdown although the age of the request is uncertain",
+      { guests: [server, consumer], journal: shutDown(102), uptimeS: 60, timeline: uncertain, tasks: [task('qmstart', 1, 100)] },
+      'over',
+    ],
+    ['an uncertain age is good enough for a guest without consumers', { guests: vm, uptimeS: 60, timeline: uncertain }, 'over'],
     [
       "a server's shutdown never expires while a consumer is stopped",
       { guests: [server, consumer], journal: shutDown(102), ago: 600 },
