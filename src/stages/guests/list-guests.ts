@@ -4,14 +4,14 @@ import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { resolvePackageListTime } from '../../model/inventory/merge.ts';
 import { explainStalePackageLists } from '../../model/inventory/status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
+import { isGuestEnrolled } from '../../gates/health-baseline.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
 import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine.ts';
-import { getNotRunningSkipReason } from './select-guests.ts';
+import { findSelectionProblem, getNotRunningSkipReason } from './select-guests.ts';
 import { readHistoryWithRecentRuns } from '../../engine/journal/metrics-history.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
@@ -36,7 +36,7 @@ export async function listGuestUpdateStatuses(
         kind,
         name,
         node,
-        named: isGuestConfiguredForPatching(runtime.config, guest),
+        named: isGuestEnrolled(guest, runtime.config),
         ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
       };
       const down = getNotRunningSkipReason(guest);
@@ -47,6 +47,7 @@ export async function listGuestUpdateStatuses(
         ...listed,
         ...(inspection.system === undefined ? {} : { system: inspection.system.name }),
         ...(inspection.kind === 'patchable' ? {} : inspection.reason),
+        ...findSelectionProblem(guest, runtime.config),
       };
       const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
       if (due === undefined) return row;

@@ -5,7 +5,6 @@ import {
   findGuestConfigByVmid,
   findPatchConflict,
   listSelectingKeys,
-  type GuestSelection,
 } from '../../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import { parsePatchSwitch } from '../../config/sections/guest-patch.ts';
@@ -37,7 +36,7 @@ export function selectGuestsToPatch(config: SelectionConfig, cluster: Pick<Clust
     if (selection.kind === 'unselected' || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
     const name = findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name;
     const reason =
-      getGuestSkipReason(name, guest, 'guests.patch', explainSelection(selection, guest, config)) ?? getNodeHoldSkipReason(guest, cluster);
+      getGuestSkipReason(name, guest, 'guests.patch', findSelectionProblem(guest, config)) ?? getNodeHoldSkipReason(guest, cluster);
     if (reason === undefined) guests.push(guest);
     else skipped.push({ subject: formatGuestTitle(guest), ...reason });
   }
@@ -77,7 +76,10 @@ function explainMissingGuest(selector: GuestSelector, guests: readonly GuestFact
   return isMissing ? 'no guest in this cluster has that name' : undefined;
 }
 
-function explainSelection(selection: GuestSelection, guest: GuestFacts, config: SelectionConfig): SkipReason | undefined {
+/** Returns why `guests.patch` names the guest but does not let it be patched. */
+export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig): SkipReason | undefined {
+  if (findMachineConfigByVmid(config, guest.vmid) !== undefined) return undefined;
+  const selection = decideGuestSelection(config, guest);
   if (selection.kind === 'unknown')
     return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
   if (selection.kind === 'forbidden') {
