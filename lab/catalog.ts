@@ -98,6 +98,12 @@ export const proofCatalog = {
     summary: 'replaces the previous release while it has a paused run, an approved plan and the web page on',
     variants: [['trixie']],
   },
+  'drained-upgrade': {
+    usage: 'DEB [--previous DEB]',
+    summary: 'replaces the previous release while a node is drained and powered off',
+    variants: [['trixie']],
+    cost: { minutes: 3 },
+  },
   guests: { usage: 'DEB [--record]', summary: 'the outcome for each kind of guest under each policy', variants: bothSuites },
   'quick-boot': {
     usage: '[--record]',

@@ -135,6 +135,7 @@ async function downloadProofDependencies({ command, suite, previous, ceph, insta
       break;
     case 'handover':
     case 'package-upgrade':
+    case 'drained-upgrade':
       await access(previous ?? (await buildPreviousReleasePackage()));
       break;
     case 'loaders':

@@ -20,6 +20,7 @@ import { provePatching } from '../patching/prove.ts';
 import { proveUpdateCommands } from '../patching/update-commands.ts';
 import { proveHandover, provePatchedGuests } from '../patching/with-nodes.ts';
 import { proveQuickBoots } from '../quick-boot/prove.ts';
+import { proveDrainedUpgrade } from '../maintenance/prove-drained-upgrade.ts';
 import { provePackageUpgrade } from '../nodes/prove-package-upgrade.ts';
 import { proveRehearsal } from '../nodes/prove-rehearsal.ts';
 import { proveRun } from '../nodes/prove-run.ts';
@@ -48,6 +49,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   'patched-guests': provePatchedGuests,
   handover: proveHandover,
   'package-upgrade': provePackageUpgrade,
+  'drained-upgrade': proveDrainedUpgrade,
   guests: (labRun, { deb, suite, record }) => proveGuests(labRun, deb, suite, record === true),
   'quick-boot': (_labRun, { suite, record }) => proveQuickBoots(suite, record === true),
   run: proveRun,

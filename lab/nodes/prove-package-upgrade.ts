@@ -11,7 +11,6 @@ import { z } from 'zod';
 import type { LabRequest } from '../cli/request.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
-import { run } from '../command.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
 import { installPackage, installProxroll, publishUpgrade } from '../operator/install.ts';
@@ -19,7 +18,7 @@ import { readProxrollStatus } from '../operator/resume.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
 import { captureAsOperator, getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
 import { startServiceFromTimer } from '../operator/timer.ts';
-import { buildNewerProxrollPackage, type NewerPackage } from '../packages/proxroll-repository.ts';
+import { chooseNewerPackage, type NewerPackage } from '../packages/proxroll-repository.ts';
 import { installFakePvedaemon } from '../page/fake-pvedaemon.ts';
 import { createPageVisitor } from '../page/visitor.ts';
 import { buildPreviousReleasePackage } from '../previous-release.ts';
@@ -90,13 +89,6 @@ async function usePreviousRelease(cluster: LabCluster): Promise<readonly Verdict
     ]),
     createVerdict('the page of the previous release offers to resume', findMissingText(await openPage(cluster, '/'), /id="do-resume"/)),
   ];
-}
-
-/** Returns the package itself if its version has been raised since the previous release, and otherwise a copy with a higher version. */
-async function chooseNewerPackage(cluster: LabCluster, deb: string, previousDeb: string): Promise<NewerPackage> {
-  const readVersion = async (path: string) => (await run(['dpkg-deb', '--field', path, 'Version'])).trim();
-  const version = await readVersion(deb);
-  return version === (await readVersion(previousDeb)) ? buildNewerProxrollPackage(cluster, deb) : { deb, version };
 }
 
 async function verifyUpgradeKeepsState(cluster: LabCluster, { deb }: NewerPackage): Promise<readonly Verdict[]> {

@@ -82,3 +82,10 @@ export async function verifyProxrollUpgradedItself(
     createVerdict(`the weekly timer is still ${wanted}`, timer.trim() === wanted ? [] : [timer.trim()]),
   ];
 }
+
+/** Returns the package itself if its version has been raised since the previous release, and otherwise a copy with a higher version. */
+export async function chooseNewerPackage(cluster: LabCluster, deb: string, previousDeb: string): Promise<NewerPackage> {
+  const readVersion = async (path: string) => (await run(['dpkg-deb', '--field', path, 'Version'])).trim();
+  const version = await readVersion(deb);
+  return version === (await readVersion(previousDeb)) ? buildNewerProxrollPackage(cluster, deb) : { deb, version };
+}
