@@ -24,16 +24,26 @@ export function timeNodeProcess(args: readonly string[]): Promise<number> {
 /**
  * Runs Node with these arguments and returns its elapsed time, CPU time and peak memory.
  * @param env Variables to add to the environment of this process.
+ * @param launcher A command that replaces itself with Node. Its CPU time is included.
  * @throws Error with the process's stderr if it fails.
  */
-export function measureNodeProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<ProcessUsage> {
-  return runNodeProcess(['--import', usageReporterModule, ...args], env);
+export function measureNodeProcess(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+  launcher: readonly string[] = [],
+): Promise<ProcessUsage> {
+  return runNodeProcess(['--import', usageReporterModule, ...args], env, launcher);
 }
 
-function runNodeProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<ProcessUsage> {
+function runNodeProcess(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+  launcher: readonly string[] = [],
+): Promise<ProcessUsage> {
   return new Promise((resolve, reject) => {
     const startedMs = performance.now();
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
+    const [program = process.execPath, ...words] = [...launcher, process.execPath, ...args];
+    const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
     const texts = ['', ''];
     const [, , errors, report] = child.stdio;
     errors?.on('data', (data: Buffer) => (texts[0] += data.toString()));

@@ -17,8 +17,9 @@ import { discoverCluster } from '../src/stages/pve/discovery/discover.ts';
 const machinesPerNode = 160;
 
 /** @throws Error unless the stored inventory has the updates and CVEs of every machine. */
-export async function refreshLargeInventory(machines: number): Promise<{ readonly content: string; readonly nowMs: number }> {
-  const clock = new VirtualClock({});
+export async function refreshLargeInventory(machines: number): Promise<string> {
+  // The program reads the file by the real clock, so the refresh must be recent and must have ended.
+  const clock = new VirtualClock({ startMs: Date.now() - 12 * 3_600_000 });
   const world = new World(buildWorld(machines), clock, new SeededRandom(1));
   const disk = new SimDisk(clock);
   const http = new SimHttp(world.timers, {}, createSimHttpRouter(world, 'pve1'));
@@ -29,13 +30,13 @@ export async function refreshLargeInventory(machines: number): Promise<{ readonl
     const { inventory } = await collectInventory(runtime, await discoverCluster(runtime), { fetchLists: true });
     return saveRefreshedInventory(ports, inventory);
   };
-  const { rows } = await clock.drive(refresh(), 48 * 3_600_000);
+  const { rows } = await clock.drive(refresh(), 12 * 3_600_000);
   const complete = rows.filter(
     ({ reading, readError, cveFixes }) =>
       readError === undefined && reading?.updates.length === 60 && cveFixes.some(({ cves }) => cves.length === 500),
   );
   if (complete.length !== machines) throw new Error(`the refresh stored only ${complete.length} of ${machines} machines in full`);
-  return { content: disk.files.get(inventoryPath) ?? '', nowMs: clock.now() };
+  return disk.files.get(inventoryPath) ?? '';
 }
 
 function buildWorld(machines: number): WorldSpec {

@@ -1,11 +1,11 @@
 /** Measures `proxroll updates` on the files that a refresh of 1,000 and of 10,000 simulated machines writes. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { execa } from 'execa';
 import { createFileStateStore } from '../src/adapters/files/file-store.ts';
 import { inventoryPath } from '../src/engine/inventory/inventory-file.ts';
+import { getBuiltProgramArgs } from './build-outputs.ts';
 import { measureNodeProcess, type ProcessUsage } from './measure-process.ts';
 import { buildMaxBudget, computeMedian, formatMebibytes, formatSeconds, type Benchmark } from './measurement.ts';
 import { refreshLargeInventory } from './refreshed-inventory.ts';
@@ -17,26 +17,18 @@ export const updateOverviewBenchmark: Benchmark = {
     const machines = size === 'tiny' ? 2 : 1_000;
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
     try {
-      const program = join(folder, 'updates-once.mjs');
-      await build({
-        entryPoints: [fileURLToPath(new URL('updates-once.ts', import.meta.url))],
-        outfile: program,
-        bundle: true,
-        platform: 'node',
-        format: 'esm',
-        target: 'node18.19',
-        // Some dependencies are CommonJS modules, which need `require`.
-        banner: { js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);" },
-        minify: true,
-        logLevel: 'error',
-      });
+      // The program does not ask whether this machine is a node if there is a folder of runs.
+      await mkdir(join(folder, 'proxroll/runs'), { recursive: true });
+      const args = [...getBuiltProgramArgs(size), ...(size === 'tiny' ? [] : ['--config', '/dev/null', 'updates'])];
+      const launcher = size === 'tiny' ? [] : buildStateFolderLauncher(folder);
       const measure = async (count: number) => {
         const usageBefore = process.cpuUsage();
-        const { content, nowMs } = await refreshLargeInventory(count);
+        const content = await refreshLargeInventory(count);
         const { user, system } = process.cpuUsage(usageBefore);
-        await createFileStateStore(folder).write(inventoryPath, content);
+        await createFileStateStore(join(folder, 'proxroll')).write(inventoryPath, content);
         const samples: ProcessUsage[] = [];
-        while (samples.length < (size === 'tiny' ? 1 : 9)) samples.push(await measureNodeProcess([program, folder, `${nowMs}`]));
+        while (samples.length < (size === 'tiny' ? 1 : 9)) samples.push(await measureNodeProcess(args, {}, launcher));
+        if (size !== 'tiny') await assertListsEveryMachine([...launcher, process.execPath, ...args], count);
         const times = samples.map(({ cpuMs }) => cpuMs);
         return {
           cpuMs: computeMedian(times),
@@ -81,3 +73,16 @@ export const updateOverviewBenchmark: Benchmark = {
     }
   },
 };
+
+/** The state folder is fixed, so the program runs as root in a namespace of its own, in which this folder is `/var/lib`. */
+function buildStateFolderLauncher(folder: string): readonly string[] {
+  return ['unshare', '--map-root-user', '--mount', 'sh', '-c', 'mount --bind "$0" /var/lib && exec "$@"', folder];
+}
+
+/** @throws Error if the overview is not the full one, such as the short answer for a damaged file. */
+async function assertListsEveryMachine([program = '', ...args]: readonly string[], machines: number): Promise<void> {
+  const { stdout } = await execa(program, args);
+  const rows = stdout.match(/^(ct \d+|pve\d+) .* security updates /gm)?.length ?? 0;
+  if (rows !== machines)
+    throw new Error(`the overview lists security updates for ${rows} of ${machines} machines: ${stdout.slice(0, 500)}`);
+}
