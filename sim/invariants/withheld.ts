@@ -18,5 +18,9 @@ export function listRejectionPins(rejections: readonly RejectionSpec[], machine:
 export function listDueUpdates(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPendingPackage[] {
   const rejections = facts.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
   const pins = listRejectionPins(rejections, machine, world);
-  return pins.length === 0 ? machine.apt.upgradable : resolveUpgrade(machine.apt, pins, false).packages;
+  const { pending, upgradable } = machine.apt;
+  if (pins.length > 0) return resolveUpgrade(machine.apt, pins, false).packages;
+  // A package that is not installed is no update. apt adds it only for one that needs it, and that one may be on hold.
+  const isNeededBy = (name: string, items: readonly SimPendingPackage[]) => items.some(({ needs }) => needs.includes(name));
+  return upgradable.filter(({ name, from }) => from !== undefined || !isNeededBy(name, pending) || isNeededBy(name, upgradable));
 }
