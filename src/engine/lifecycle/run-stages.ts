@@ -24,6 +24,7 @@ import { creditRestartByNodes, markGuestsToPatchBeforeNodes } from '../machines/
 import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import type { RunContext } from '../run-context.ts';
 import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machines/machine-turns.ts';
+import { hasInstalledPackages } from '../machines/turn-progress.ts';
 import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn-outcome.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
@@ -121,7 +122,10 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
     (await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
       .flatMap(getStageResultsOrEmpty)
       .map(({ step }) => step);
-  const pendingSteps = steps.filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
+  // An upgraded machine gets no further packages in this run, and a failed refresh would end its turn before its verification.
+  const pendingSteps = steps.filter(
+    ({ node }) => !isMachineFinishedOrSkipped(node, context) && !hasInstalledPackages(node, context.state()),
+  );
   if (pendingSteps.length === 0) return;
   if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: pendingSteps });
   const results = await Promise.allSettled(pendingSteps.map((step) => executeMachineStep(step, context)));

@@ -5,7 +5,7 @@ import { getMachinePatchSteps } from './turn-steps.ts';
 
 type TurnState = Pick<RunState, 'waves' | 'steps'>;
 
-const upgradeKinds: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'];
+const packageUpgradeKinds: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
 
 export function isStepOfKind({ kind }: Step, ...kinds: readonly string[]): boolean {
   return kinds.includes(getStepKindWithoutStage(kind));
@@ -16,7 +16,7 @@ export function isRestartStep(step: Step): boolean {
 }
 
 export function isUpgradeStep(step: Step): boolean {
-  return isStepOfKind(step, ...upgradeKinds);
+  return isStepOfKind(step, ...packageUpgradeKinds, 'update-app');
 }
 
 export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['status'] {
@@ -26,6 +26,10 @@ export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['st
 export function listTurnSteps(machine: string, state: TurnState): readonly MachineStep[] {
   const { upgrade, rest } = getMachinePatchSteps(machine, state);
   return [...upgrade, ...rest];
+}
+
+export function hasInstalledPackages(machine: string, state: TurnState): boolean {
+  return listTurnSteps(machine, state).some((step) => isStepOfKind(step, ...packageUpgradeKinds) && getStepStatus(step, state) === 'done');
 }
 
 /** Returns true once an upgrade, an update command or a restart has begun. Each of them can break the machine. */
