@@ -32,6 +32,36 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
       fix: 'bring the missing node back (pvecm status)',
     },
   ],
+  [
+    'allows a router to a quorum device whose vote is not needed',
+    { kind: 'quorum', remainingVotes: 2, requiredVotes: 2, isRouter: true },
+    proceed,
+  ],
+  [
+    'waits while the vote behind a router is needed',
+    { kind: 'quorum', remainingVotes: 1, requiredVotes: 2, isRouter: true },
+    {
+      kind: 'wait',
+      why: 'it is the router to the quorum device, and the reachable nodes have 1 vote, 2 are needed',
+      fix: 'bring the missing node back (pvecm status)',
+    },
+  ],
+  ['allows a router if the nodes have other routes to each other', { kind: 'cluster-network', connections: [] }, proceed],
+  [
+    'refuses the only router between two nodes',
+    { kind: 'cluster-network', connections: [{ from: 'pve1', to: 'pve3' }] },
+    {
+      kind: 'refuse',
+      why: "it routes the cluster's traffic from pve1 to pve3",
+      fix: 'connect the nodes without this guest, or restart it by hand',
+    },
+  ],
+  ['allows the move of a name server for which another stands in', { kind: 'name-server' }, proceed],
+  [
+    'waits with the move of a name server while the other is starting',
+    { kind: 'name-server', outage: { why: 'the other one is starting', fix: 'check it', transient: true } },
+    { kind: 'wait', why: 'the other one is starting', fix: 'check it' },
+  ],
   ['allows the only name server', { kind: 'dns', peers: [] }, proceed],
   ['allows a name server while another answers', { kind: 'dns', peers: [peer('192.0.2.2', false), peer('192.0.2.3', true)] }, proceed],
   [
