@@ -91,6 +91,21 @@ test('the end of maintenance disrupts no guest that stayed, whatever is known ab
     assert.deepEqual(listNames(nodeStep('maintenance-off'), { ...clusterState, ha }), []);
 });
 
+test('a canary step disrupts only its guest, and nothing if that guest is gone', () => {
+  const canaryStep = (vmid: number) => nodeStep('canary', { canary: { vmid, kind: 'lxc', title: '' }, updates: [] });
+  assert.deepEqual(listNames(canaryStep(201)), ['moves']);
+  assert.deepEqual(listNames(canaryStep(999)), []);
+});
+
+for (const [kind, names] of [
+  ['drain', ['pve1']],
+  ['reboot', ['pve1']],
+  ['maintenance-off', []],
+] as const)
+  test(`the node step ${kind} names no guest if the guests cannot be read`, () => {
+    assert.deepEqual(listNames(nodeStep(kind), { ...clusterState, guests: unknownValue('no quorum') }), names);
+  });
+
 test('a storage server without dependants disrupts only itself', () => {
   assert.deepEqual(listNames(machineStep('machines:shut-guests')), ['nas']);
 });
