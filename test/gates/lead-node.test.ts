@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   advanceLeadNodeRecord,
+  hasKernelOrLater,
   judgeLeadNode,
   listLeadNodePins,
   listPartlyWithheldSeries,
@@ -49,6 +50,8 @@ const rows: readonly Row[] = [
   ['it passes after the configured days', [old, [k5, 'b', 5]], 'passed', k5],
   ['it stays passed when the lead node takes the next one', [old, [k5, 'b', 7], [k6, 'c', 0]], 'running', k5, k6],
   ['it stays passed when the lead node reboots later', [old, [k5, 'b', 7], [k5, 'c', 0]], 'passed', k5],
+  ['exactly the configured days are enough before the next kernel', [old, [k5, 'b', 5], [k6, 'c', 0]], 'running', k5, k6],
+  ['exactly the configured days are enough before a reboot', [old, [k5, 'b', 5], [k5, 'c', 0]], 'passed', k5],
   ['a kernel that was replaced early never passes', [old, [k5, 'b', 4], [k6, 'c', 2]], 'running', k4, k6],
   ['a reboot restarts the count, and frees the lead node', [old, [k5, 'b', 4], [k5, 'c', 3], [k5, 'c', 4]], 'running', k4],
   ['it can still pass after a reboot', [old, [k5, 'b', 4], [k5, 'c', 5]], 'passed', k5],
@@ -133,6 +136,40 @@ test('the trial says what happened', () => {
   assert.deepEqual(judge([old, booted, [k5, 'c', 2]]).trial, { state: 'running', kernel: k5, ranMs: 172_800_000, hasRebooted: true });
   assert.deepEqual(judge([old, [k5, 'b', 2, hang], [k5, 'b', 3, hang]]).trial, { state: 'failed', kernel: k5, ...hang });
 });
+
+test('the record has each error once, and no clean run for a kernel that has failed', () => {
+  const acpi = 'ACPI Error: AE_NOT_FOUND';
+  const looks: readonly Look[] = [
+    [k4, 'a', 30, { isAwaited: false }],
+    [k5, 'b', 0, { errors: [acpi] }],
+    [k5, 'b', 6, { errors: [acpi] }],
+    [k5, 'b', 7, { errors: [acpi, ...hang.errors] }],
+  ];
+  assert.deepEqual(record(looks), {
+    kernel: k5,
+    bootId: 'b',
+    startUptimeMs: 0,
+    hasRebooted: false,
+    knownErrors: [acpi],
+    newErrors: ['e1000e: Detected Hardware Unit Hang'],
+    cleanRuns: [{ kernel: k4, days: 30 }],
+  });
+});
+
+test('an observation that was not recorded is a bug, not a verdict', () => {
+  const facts = { node: 'pve2', leadDays: 5, observed: knownValue(toObservation([k5, 'b', 6])), record: undefined };
+  assert.throws(() => judgeLeadNode(facts, {}), { name: 'AssertionError', message: /not recorded/ });
+});
+
+for (const [title, installed, expected] of [
+  ['only an earlier one', [k4], false],
+  ['that kernel', [k4, k5], true],
+  ['only a later one', [k6], true],
+  ['only a later kernel of Debian', ['6.16.3+deb13-amd64'], false],
+] as const)
+  test(`a node ${expected ? 'does not wait' : 'waits'} for a kernel if it has ${title}`, () => {
+    assert.equal(hasKernelOrLater(installed, k5), expected);
+  });
 
 test('the record stays small, and never forgets an error that is still in the log', () => {
   const errors = (prefix: string) => Array.from({ length: 600 }, (_, index) => `${prefix}${index}`);
