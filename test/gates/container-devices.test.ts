@@ -30,8 +30,9 @@ test('a device that cannot be read is not taken for a working one', () => {
 });
 
 test('only bound devices whose numbers or presence can change are compared', () => {
-  const fixed = ['net', 'net/tun', 'fuse', 'kvm', 'null', 'random', 'urandom', 'shm', 'shm/cache', 'bus/usb/', 'bus/usb/001/004'];
-  const paths = [...fixed.map((name) => `/dev/${name}`), '/dev/dri', '/dev/kvmfr0', '/srv/films', '/dev/x/dev/kvm'];
+  const fixed = ['net', 'net/tun', 'fuse', 'kvm', 'null', 'random', 'urandom', 'shm', 'shm/cache'];
+  const usb = ['bus/usb', 'bus/usb/', 'bus/usb/001/004'];
+  const paths = [...[...fixed, ...usb].map((name) => `/dev/${name}`), '/dev/dri', '/dev/kvmfr0', '/srv/films', '/dev/x/dev/kvm'];
   const config = parseGuestConfig('lxc', ['dev0: /dev/apex_0', ...paths.map((path) => `lxc.mount.entry: ${path} target none bind`)]);
   assert.deepEqual(listBoundDevicePaths({ config: knownValue(config) }), ['/dev/dri', '/dev/kvmfr0', '/dev/x/dev/kvm']);
   assert.deepEqual(listBoundDevicePaths({ config: knownValue(parseGuestConfig('lxc', [])) }), []);
