@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
-import { confirmStepAllowed } from '../../../src/engine/safety/step-permission.ts';
+import { confirmStepAllowed, confirmStepNotHalted } from '../../../src/engine/safety/step-permission.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../plan-builders.ts';
 import { again, busyBackupServer, done, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
 
@@ -200,6 +200,38 @@ test('lets a handler confirm the conditions with the journaled values, without w
   assert.equal(subject.nowS, 1);
 });
 
+const confirmNotHalted = ({ harness, step }: ScriptedStep, id = step.id) => harness.drive(confirmStepNotHalted(id, harness.context));
+
+for (const [cause, halt, error] of [
+  ['a pause', ({ harness }: ScriptedStep) => harness.drive(harness.request('pause')), { code: 'asked' }],
+  ['a cancel', ({ harness }: ScriptedStep) => harness.drive(harness.request('cancel')), { name: 'CancelRequestedError' }],
+  ['a stop of the process', ({ harness }: ScriptedStep) => Promise.resolve(harness.stop()), { name: 'ProcessStoppedError' }],
+  ['the end of the window', ({ harness }: ScriptedStep) => harness.clock.pass(60_000), { code: 'window.closed' }],
+] as const)
+  test(`keeps a handler from acting after ${cause} during its slow queries`, async () => {
+    const subject = await planReboot({ config: closingWindow });
+    await subject.markStarted();
+    await confirmNotHalted(subject);
+    await halt(subject);
+    await assert.rejects(confirmNotHalted(subject), error);
+  });
+
+test('asks neither the gate nor the alerts when a handler only confirms that its step is not halted', async () => {
+  const subject = await planReboot({ config: alerts, dependencies: busyUntil(Infinity) });
+  await subject.markStarted();
+  fireAlert(subject, 0, 600);
+  await confirmNotHalted(subject);
+  assert.deepEqual([subject.calls, subject.harness.commands, subject.nowS], [[], [], 0]);
+});
+
+test('halts neither a started step that restores service nor work that is not a step of the run', async () => {
+  const subject = await planReboot({ kind: 'maintenance-off', config: closedWindow });
+  await subject.markStarted();
+  await subject.harness.drive(subject.harness.request('pause'));
+  await assert.doesNotReject(confirmNotHalted(subject));
+  await assert.doesNotReject(confirmNotHalted(subject, 'pve/pve3/upgrade'));
+});
+
 test('waits again, without using up an attempt, if a handler finds that its step is no longer allowed', async () => {
   const actTimesS: number[] = [];
   const subject = await planReboot({
@@ -219,6 +251,14 @@ test('waits again, without using up an attempt, if a handler finds that its step
 for (const [title, prepare, expectedS] of [
   ['waits for an alert as long as for a drain before a step begins', () => Promise.resolve(), 1800],
   ['waits only ten minutes for an alert in a step that has begun', (subject: ScriptedStep) => subject.markStarted(), 600],
+  [
+    'waits only ten minutes for an alert in a step that has begun, even if other steps have not',
+    async (subject: ScriptedStep) => {
+      await subject.harness.planStep();
+      await subject.markStarted();
+    },
+    600,
+  ],
   [
     "does not shorten the wait for an alert because of another machine's step",
     async ({ harness }: ScriptedStep) => {

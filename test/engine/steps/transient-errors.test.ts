@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { CommandFailedError, UnparsableOutputError } from '../../../src/clients/core/command.ts';
 import { WebServiceError } from '../../../src/clients/core/web-service.ts';
 import {
+  catchTransientError,
   isTransientError,
   StepNotStartedError,
   UnreadableStateError,
@@ -40,4 +41,18 @@ test('marks a step as not started only if its query fails with a transient error
   await assert.rejects(wrapped, StepNotStartedError);
   await assert.rejects(wrapped, { message: 'cannot reach pve2: no route', cause: unreachable });
   await assert.rejects(wrapQueryErrorAsStepNotStarted(Promise.reject(new TypeError('a bug'))), TypeError);
+});
+
+test('returns no error after work that succeeds', async () => {
+  let runs = 0;
+  const error = await catchTransientError(() => Promise.resolve(void runs++));
+  assert.deepEqual([error, runs], [undefined, 1]);
+});
+
+test('returns a transient error to the caller, but does not swallow any other', async () => {
+  assert.equal(await catchTransientError(() => Promise.reject(unreachable)), unreachable);
+  await assert.rejects(
+    catchTransientError(() => Promise.reject(new DiskFullError('no space'))),
+    DiskFullError,
+  );
 });

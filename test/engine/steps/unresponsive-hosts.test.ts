@@ -30,12 +30,20 @@ const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
 ];
 for (const [error, headline, advice] of cases)
   test(`explains in the pause how the node failed to respond: ${error instanceof ShellError ? error.kind : error.name}`, () => {
-    const { code, reason } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
+    const { code, reason, cause } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
     assert.equal(code, 'host.silent');
     assert.match(reason.headline, headline);
     assert.match(reason.advice, advice);
     assert.equal(reason.evidence, error.message);
+    assert.equal(cause, error);
   });
+
+test('points to the sudo rule instead of the SSH log if the login works but sudo refuses', () => {
+  const error = new ShellError('login', 'pve2', ['true'], 'sudo: a password is required', { isSudoRefusal: true });
+  const { reason } = createUnresponsiveHostPause('pve2', error, '');
+  assert.equal(reason.headline, 'pve2 lacks the sudo rule for its SSH user');
+  assert.equal(reason.advice, 'let that user run every command on pve2 without a password, then: proxroll resume');
+});
 
 test('warns about an unreachable node within a minute, but not about a brief interruption', () => {
   const unreachable = failure('unreachable');
