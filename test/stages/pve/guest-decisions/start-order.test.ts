@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { NetworkShare } from '../../../../src/model/cluster/mounts.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { config, guest, clusterState, storage, volume } from '../../../builders.ts';
 import {
   isGuestReadyToEvacuate,
   isGuestNextInStartOrder,
+  needsUnavailableShare,
   needsUnavailableSharedStorage,
   sortGuestsByMemoryDescending,
 } from '../../../../src/stages/pve/guest-decisions/start-order.ts';
+import { buildSituation } from './situations.ts';
 
 const stopped = config({ guests: { by_tag: { stop: 'shutdown', dies: 'leave' } } });
 const mover = guest(101);
@@ -88,3 +91,33 @@ for (const [title, storages, expected] of waits)
     const twoDisks = guest(101, { configFacts: { volumes: [volume('scsi0', 'local'), volume('scsi1', 'nfs')] } });
     assert.equal(needsUnavailableSharedStorage(twoDisks, clusterState(storages)), expected);
   });
+
+const player = guest(200, {
+  kind: 'lxc',
+  configFacts: { volumes: [{ key: 'mp0', volume: '/mnt', use: 'bind-mount', declaredShared: false }] },
+});
+const share = (name: string, state: NetworkShare['state']): NetworkShare => ({
+  mountPoint: `/mnt/${name}`,
+  source: `192.0.2.5:/export/${name}`,
+  server: '192.0.2.5',
+  state,
+});
+
+// Only the share at /mnt/music answers.
+const shareWaits: readonly (readonly [title: string, shares: readonly NetworkShare[], expected: boolean])[] = [
+  ['waits for a mounted share that does not answer', [share('films', 'mounted')], true],
+  ['waits for an automount that does not answer', [share('films', 'on-demand')], true],
+  ['waits for one share although another answers', [share('music', 'mounted'), share('films', 'mounted')], true],
+  ['does not wait for a share that answers', [share('music', 'mounted')], false],
+  ['does not wait for a line of fstab that is not in effect', [share('music', 'mounted'), share('films', 'unmounted')], false],
+  ['does not wait for a local bind mount', [], false],
+];
+for (const [title, shares, expected] of shareWaits)
+  test(title, () => {
+    const cluster = { ...clusterState(), pathMounts: [{ node: 'pve1', path: '/mnt', shares: knownValue(shares) }] };
+    const situation = buildSituation({ facts: { areSharesUsable: (_guest, paths) => paths.every((path) => path === '/mnt/music') } });
+    assert.equal(needsUnavailableShare(player, cluster, situation), expected);
+  });
+
+test('does not query the node for a guest without shares', () =>
+  assert.equal(needsUnavailableShare(mover, clusterState(), buildSituation()), false));
