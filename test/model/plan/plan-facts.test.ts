@@ -7,8 +7,10 @@ import {
   diffPlans,
   computePlanDigest,
 } from '../../../src/model/plan/plan-facts.ts';
-import type { MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
+import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
+import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { ExporterRef, MachineStep, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
+import { maskPlannedHook } from '../../../src/model/run/hook-secrets.ts';
 import {
   buildMachineStep,
   buildTestMachinePlan,
@@ -316,4 +318,132 @@ test('the digest covers what the targets mean, but not how they were spelled', (
   assert.equal(digests[0], digests[1]);
   assert.equal(new Set([...digests, computePlanDigest(plan)]).size, 4);
   assert.deepEqual(diffPlans(plan, { ...plan, targets: pihole }), [{ about: 'targets', what: 'only pihole', change: 'new' }]);
+});
+
+const withNode = (node: Partial<NodePlan>) => buildTestPlan({ nodePlans: [buildTestNodePlan(node)] });
+const canaryStep = (vmid: number) => buildNodeStep('canary', { canary: { kind: 'qemu', vmid, title: `vm ${vmid} (canary)` } });
+const pinStep = (pinned: string, badKernel = '6.17.2-1-pve') => buildNodeStep('pin-kernel', { kernel: pinned, badKernel });
+const rejectStep = (name: string, ...versions: readonly string[]) =>
+  buildNodeStep('reject', { versions: versions.map((version) => ({ package: name, version })) });
+const files = (effect: DisruptedGuest['effect']): DisruptedGuest => ({ vmid: 104, title: 'vm 104 (files)', effect });
+const withholding = (cause: WithholdingCause, more: { to?: string; reason?: string } = {}) =>
+  buildPackageSet({ changes: [], withheld: [{ ...kernel, cause, reason: '', ...more }] });
+const withAfterHook = (...after: readonly string[]) => buildTestPlan({ hooks: [{ name: 'pool', after, subjects: ['pve2'] }] });
+
+/** `on_repository_change: continue` accepts a change of the packages only. */
+const changedPlans: readonly [change: string, before: Plan, after: Plan, isPackagesOnly: boolean, differences: readonly string[]][] = [
+  [
+    'another canary',
+    withNode({ steps: [canaryStep(900)] }),
+    withNode({ steps: [canaryStep(901)] }),
+    false,
+    ['gone: pve2: restarts the canary vm 900 (canary)', 'new: pve2: restarts the canary vm 901 (canary)'],
+  ],
+  [
+    'a guest on another node that is shut down',
+    withNode({ disrupts: [] }),
+    withNode({ disrupts: [files('stop')] }),
+    false,
+    ['new: pve2: shuts down vm 104 (files)'],
+  ],
+  [
+    'a shutdown instead of a restart',
+    withNode({ disrupts: [files('restart')] }),
+    withNode({ disrupts: [files('stop')] }),
+    false,
+    ['gone: pve2: restarts vm 104 (files)', 'new: pve2: shuts down vm 104 (files)'],
+  ],
+  [
+    'another kernel to pin',
+    withNode({ steps: [pinStep('6.14.11-4-pve')] }),
+    withNode({ steps: [pinStep('6.14.8-2-pve')] }),
+    false,
+    ['gone: pve2: pins kernel 6.14.11-4-pve', 'new: pve2: pins kernel 6.14.8-2-pve'],
+  ],
+  [
+    'a further version to reject',
+    withNode({ steps: [rejectStep('pve-qemu-kvm', '10.1.2-1')] }),
+    withNode({ steps: [rejectStep('pve-qemu-kvm', '10.1.2-1', '10.1.2-3')] }),
+    false,
+    ['new: pve2: rejects pve-qemu-kvm 10.1.2-3'],
+  ],
+  [
+    'another package to reject',
+    withNode({ steps: [rejectStep('libc6', '2.41-12')] }),
+    withNode({ steps: [rejectStep('locales', '2.41-12')] }),
+    false,
+    ['gone: pve2: rejects libc6 2.41-12', 'new: pve2: rejects locales 2.41-12'],
+  ],
+  [
+    'another withheld version',
+    withNode({ set: withholding('kernel-series') }),
+    withNode({ set: withholding('kernel-series', { to: '6.17.9-1' }) }),
+    true,
+    [
+      'gone: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (new kernel series)',
+      'new: pve2: leaves out proxmox-kernel-6.17 6.17.9-1 (new kernel series)',
+    ],
+  ],
+  [
+    'another cause to withhold an update',
+    withNode({ set: withholding('lead-node') }),
+    withNode({ set: withholding('rejected') }),
+    true,
+    [
+      'gone: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (waits for the lead node)',
+      'new: pve2: leaves out proxmox-kernel-6.17 6.17.4-2 (rejected)',
+    ],
+  ],
+  [
+    'another "after" command of a hook',
+    withAfterHook('/bin/a'),
+    withAfterHook('/bin/b'),
+    false,
+    ['gone: hook pool: around pve2; after: /bin/a', 'new: hook pool: around pve2; after: /bin/b'],
+  ],
+];
+for (const [change, before, after, isPackagesOnly, differences] of changedPlans)
+  test(`changes the digest for ${change}, and names the difference`, () => {
+    assert.notEqual(computePlanDigest(after), computePlanDigest(before));
+    assert.equal(referenceMatchesPlan({ digest: computePlanDigest(before), plan: before }, after), false);
+    assert.equal(plansDifferOnlyInPackages(before, after), isPackagesOnly);
+    assert.deepEqual(describe(before, after), differences);
+  });
+
+test('changes the digest if the same kernel is pinned because of another bad kernel', () => {
+  const hashPin = (badKernel: string) => computePlanDigest(withNode({ steps: [pinStep('6.14.11-4-pve', badKernel)] }));
+  assert.notEqual(hashPin('6.17.2-1-pve'), hashPin('6.17.4-2-pve'));
+});
+
+test('keeps the digest if only the explanation for a withheld update changes', () => {
+  const hashReason = (reason: string) => computePlanDigest(withNode({ set: withholding('rejected', { reason }) }));
+  assert.equal(hashReason('breaks passthrough'), hashReason('breaks the GPU'));
+});
+
+test('matches a plan that 0.4.0 saved with a secret in a hook, unless that secret has changed', () => {
+  const hook = (token: string) => ({ name: 'pool', before: ['/bin/a', '--token', token], subjects: ['pve2'] });
+  const reference = { digest: '6997dc66aed2', plan: buildTestPlan({ hooks: [hook('first')] }) };
+  assert.equal(referenceMatchesPlan(reference, buildTestPlan({ hooks: [maskPlannedHook(hook('first'))] })), true);
+  assert.equal(referenceMatchesPlan(reference, buildTestPlan({ hooks: [maskPlannedHook(hook('second'))] })), false);
+});
+
+test('computes a stable digest for targets, rollbacks, canaries, Ceph restarts, withheld updates, update commands and hooks', () => {
+  const steps = [
+    rejectStep('pve-qemu-kvm', '10.1.2-1'),
+    pinStep('6.14.11-4-pve'),
+    buildNodeStep('restart-ceph', { daemons: [{ type: 'osd', id: '1', host: 'pve2' }] }),
+    canaryStep(900),
+  ];
+  const plan: Plan = {
+    ...withUpdateCommand('aa', 'pihole -up'),
+    nodePlans: [buildTestNodePlan({ steps, set: withholding('lead-node'), disrupts: [files('stop')] })],
+    hooks: [{ name: 'pool', before: ['/bin/a'], after: ['/bin/b'], subjects: ['pve2'] }],
+    targets: { requested: ['pve2', 'nas'], nodes: ['pve2'], machines: [{ stage: 'machines', name: 'nas' }], unpatchedGuests: [] },
+  };
+  assert.equal(computePlanDigest(plan), '2d7633f04064');
+});
+
+test('summarizes the first guest of a plan that had only nodes', () => {
+  const machines = [buildTestMachinePlan({ set: buildPackageSet({ removals: ['a', 'b'] }) })];
+  assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), buildTestPlan({ machines })), 'now also patches ct 201 (dns)');
 });
