@@ -73,7 +73,9 @@ export function createSimOperator(
     }
     const isBlocked = ending.kind === 'blocked' || code === 'check.blocked';
     const edit = isBlocked
-      ? (allowForbiddenTargets(ending, written, context.world) ?? dropDeletedGuests(written, context.world))
+      ? (allowForbiddenTargets(ending, written, context.world) ??
+        dropDeletedGuests(written, context.world) ??
+        letMovedRouterMigrate(ending, written, context.world))
       : configEditsByPauseCode[code ?? '']?.(written);
     if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
     followPauseAdvice(context, ending);
@@ -103,6 +105,16 @@ function allowForbiddenTargets(ending: ScenarioEnding, config: RawConfig, { log 
     ([node, { receive_guests: _receives, ...others }]) => [node, others],
   );
   return isAdvised && isExplained ? { never_migrate_to: [], nodes: Object.fromEntries(nodes) } : undefined;
+}
+
+/** Somebody can move a router to a node whose reboot it cannot survive. Without such a move the operator does not help, so that the seed fails. */
+function letMovedRouterMigrate(ending: ScenarioEnding, config: RawConfig, world: World): RawConfig | undefined {
+  const vmid = Number(/change guests\.policy\.(\d+) to migrate/.exec('advice' in ending ? (ending.advice ?? '') : '')?.[1]);
+  const router = world.spec.routes?.some(({ through }) => through === vmid) === true ? world.guests.find(vmid) : undefined;
+  if (router === undefined || !wasDisplacedByFault(router, world)) return undefined;
+  const guests = (config['guests'] ?? {}) as Readonly<Record<string, RawConfig | undefined>>;
+  const section = guests['by_vmid']?.[vmid] === undefined ? 'policy' : 'by_vmid';
+  return { guests: { ...guests, [section]: { ...guests[section], [vmid]: 'migrate' } } };
 }
 
 /** Removes the policies and exclusions of guests that no longer exist, or returns `undefined` if there are none. */
