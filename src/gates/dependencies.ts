@@ -2,7 +2,7 @@
  * Models which machines depend on others for storage or a quorum vote. A dependency can block or reorder patching, but never adds a machine
  * to a run.
  */
-import { isKnownToBeRunning, mayGuestBeRunning, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
+import { mayGuestBeRunning, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { listGuestPathMounts, listGuestShares, type NetworkShare } from '../model/cluster/mounts.ts';
@@ -109,9 +109,9 @@ export function listUnreadStorageFacts(
 ): readonly { readonly node: string; readonly what: string; readonly why: string }[] {
   const { routes = [], nodes, guests } = cluster;
   // The guests of a node that has lost power are reported as running for some time.
-  const isRunning = (guest: GuestFacts): boolean =>
-    isKnownToBeRunning(guest) && nodes.some(({ name, online }) => online && name === guest.node);
-  const running = valueOrDefault(guests, []).filter(isRunning);
+  const mayBeRunning = (guest: GuestFacts): boolean =>
+    mayGuestBeRunning(guest) && nodes.some(({ name, online }) => online && name === guest.node);
+  const running = valueOrDefault(guests, []).filter(mayBeRunning);
   return [
     ...[...new Set(running.flatMap((guest) => listGuestPathMounts(guest, cluster)))].flatMap(({ node, path, shares }) =>
       shares.known ? [] : [{ node, what: `the mount behind ${path}`, why: shares.why }],

@@ -56,7 +56,9 @@ function describeBlocker({ address, activity, silentForMs = 0 }: OtherNameServer
       return silentForMs < startupTimeoutMs ? toBlocker('does not answer yet', true) : undefined;
     case 'stranded':
       return toBlocker('is still stopped', false);
+    // Stryker disable next-line StringLiteral: without this case, the function also returns undefined.
     case 'stopping':
+    // Stryker disable next-line StringLiteral,ConditionalExpression: without this case, the function also returns undefined.
     case 'none':
       return undefined;
   }
@@ -87,5 +89,6 @@ export function listTargetsBeforeHaMaintenance(guest: GuestFacts, cluster: Clust
     (rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive' && rule.services.includes(getHaServiceId(guest)),
   );
   const priorities = getHaNodePriorities(guest, cluster);
-  return isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => priorities[target] === priorities[guest.node]);
+  const getPriority = (node: string): number => priorities[node] ?? Number.NaN;
+  return isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => getPriority(target) >= getPriority(guest.node));
 }

@@ -251,6 +251,11 @@ for (const [title, guests, expected] of [
   ['an unread mount that no guest uses is not reported', [binding(101, 'pve1', '/var/data')], [routeFact]],
   ['a hidden storage route and an unread route to the quorum device are not reported', [binding(103, 'pve2', '/srv')], []],
   ['nothing is reported for a stopped guest', [{ ...binding(101, 'pve1', '/srv'), status: knownValue({ kind: 'stopped' } as const) }], []],
+  [
+    'a guest whose status is unknown may need the mount',
+    [{ ...binding(101, 'pve1', '/srv'), status: unknownValue('pvestatd hangs') }],
+    [mountFact, routeFact],
+  ],
   ['nothing is reported for a guest that still seems to run on an offline node', [binding(104, 'pve3', '/srv')], []],
 ] as const)
   test(title, () => assert.deepEqual(listUnreadStorageFacts({ ...unreadTopology, guests: knownValue(guests) }), expected));

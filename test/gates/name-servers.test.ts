@@ -163,6 +163,8 @@ const targetCases: readonly (readonly [title: string, ha: ClusterState['ha'], ex
     withRules(nodeRule(['pve1', 'pve2', 'pve3'], { priorities: { pve1: 2, pve2: 1, pve3: 2 } })),
     ['pve3'],
   ],
+  ['its rule prefers pve3 to its node', withRules(nodeRule(['pve1', 'pve3'], { priorities: { pve1: 1, pve3: 2 } })), ['pve3']],
+  ['its rule names only other nodes', withRules(nodeRule(['pve2', 'pve3'])), ['pve2', 'pve3']],
   ['its rule allows only its node and pve2', withRules(nodeRule(['pve1', 'pve2'], { strict: true })), ['pve2']],
   ['a rule keeps it with another guest', withRules(nodeRule(['pve1', 'pve2']), resourceRule('positive', 'ct:153', 'ct:101')), []],
   ['a rule keeps two other guests together', withRules(resourceRule('positive', 'ct:101', 'ct:102')), ['pve2', 'pve3']],
