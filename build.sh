@@ -161,16 +161,18 @@ unit_tests() {
 
 # The seed comes from the git tree hash, so each change tests new random cases, and the same tree always tests the same ones.
 tree_seed() { printf '%d' "0x$(git rev-parse --short=7 'HEAD^{tree}' 2>/dev/null || echo 1)"; }
+# A release's seed comes from its version, so that a failure stays until it is fixed. It leaves room for 1,000 seeds per release.
+release_seed() { awk -F '[^0-9]+' '{ printf "%d", 1e9 + $1 * 1e7 + $2 * 1e5 + $3 * 1e3 }' <<<"$version"; }
 # The seeds and the sweep each use one process next to the tests, because loading the code once per core costs more time than it saves.
-test_seeds() { node --import ./test/plain.mjs test/seeds.ts "$1" --from "$(tree_seed)" --share 1/1; }
+test_seeds() { node --import ./test/plain.mjs test/seeds.ts "$1" --from "$seed" --share 1/1; }
 # Tests $1 fault points in one of every $2 scenarios. The seed decides which scenarios are chosen.
 test_sweep_sample() {
   local names=()
-  (($2 == 1)) || mapfile -t names < <(printf '%s\n' test/scenarios/* | awk -F / -v of="$2" -v mine="$(($(tree_seed) % $2))" 'NR % of == mine { print $3 }')
-  node --import ./test/plain.mjs test/sweep.ts --sample "$1" --seed "$(tree_seed)" --share 1/1 "${names[@]}"
+  (($2 == 1)) || mapfile -t names < <(printf '%s\n' test/scenarios/* | awk -F / -v of="$2" -v mine="$((seed % $2))" 'NR % of == mine { print $3 }')
+  node --import ./test/plain.mjs test/sweep.ts --sample "$1" --seed "$seed" --share 1/1 "${names[@]}"
 }
 
-lab() { node --import ./test/plain.mjs lab/index.ts "$1" "$deb" --seed "$(tree_seed)"; }
+lab() { node --import ./test/plain.mjs lab/index.ts "$1" "$deb" --seed "$seed"; }
 
 results=()
 failed_phases=()
@@ -268,7 +270,9 @@ print_failed_tests() {
 }
 
 test_everything() {
-  local seeds=30 part=$(($(tree_seed) % 3 + 1))/3 sweep=(1 4) proofs=prove tests_timeout=${PROXROLL_TEST_TIMEOUT:-3600}
+  local seed
+  if [[ $1 == all ]]; then seed=$(release_seed); else seed=$(tree_seed); fi
+  local seeds=30 part=$((seed % 3 + 1))/3 sweep=(1 4) proofs=prove tests_timeout=${PROXROLL_TEST_TIMEOUT:-3600}
   if [[ $1 == all ]]; then seeds=400 part=1/1 sweep=(5 1) proofs=prove-all tests_timeout=${PROXROLL_TEST_TIMEOUT:-7200}; fi
   if [[ ! $tests_timeout =~ ^[1-9][0-9]{0,6}$ ]]; then
     print_line "PROXROLL_TEST_TIMEOUT must be a number of seconds, not $tests_timeout" >&2
@@ -361,6 +365,7 @@ case ${1:-package} in
     require_programs "${lab_programs[@]}"
     install_dependencies
     run_logged package package || exit 1
+    seed=$(release_seed)
     lab prove-all
     ;;
   help | -h | --help) usage ;;
