@@ -10,6 +10,7 @@ import { CancelRequestedError, ignoringControlRequests } from '../lifecycle/cont
 import type { RunContext } from '../run-context.ts';
 import { findStepHandler } from '../steps/step-limits.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
+import { hasUpdateCommandFailed } from './remaining-work.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
   endSuccessfulTurn,
@@ -102,8 +103,12 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
   const restoresService = (step: MachineStep) =>
     findStepHandler(step, context.runtime.stages)?.traits.restoresNode === true && listStepsToRepeatBefore(step, context).length === 0;
   if (!(await executeAll(steps.filter((step) => step === verification || restoresService(step))))) return;
+  const restartNotes = await listRestartNotesAfterCancellation(machinePlan, context);
+  // The machine has failed, whether or not it is restarted.
+  if (restartNotes.length > 0 && hasUpdateCommandFailed(verification, context.state()))
+    return endSuccessfulTurn(machinePlan, restartNotes, context);
   // The restart is the real test of the upgrade, so the snapshot stays until then.
-  if ((await listRestartNotesAfterCancellation(machinePlan, context)).length > 0 || !(await executeAll(snapshotRemoval))) return;
+  if (restartNotes.length > 0 || !(await executeAll(snapshotRemoval))) return;
   if (steps.filter((step) => isUpgradeStep(step) || isStepOfKind(step, 'settings')).every(isDone))
     await endSuccessfulTurn(machinePlan, [], context);
 }

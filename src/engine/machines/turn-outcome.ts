@@ -20,7 +20,7 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
   const { node, stage } = machinePlan;
   // A rejection may have changed the packages since the turn began.
   const { set } = context.state().plan?.machines?.find((other) => other.node === node) ?? machinePlan;
-  const rebooted = getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
+  const rebooted = restartNotes.length === 0 && getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
   const remainingWork = listRemainingWorkNotes(node, context.state());
   const ranUpdateCommand = findPlannedUpdateCommand(machinePlan) !== undefined && remainingWork.length === 0;
   const failedUpdate = listTurnSteps(node, context.state()).find(

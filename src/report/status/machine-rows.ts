@@ -63,7 +63,7 @@ function buildRow(state: RunState, node: string): MachineStatusRow {
   // A node that has already been patched is shown as in progress again while its Ceph daemons restart.
   const done = inFlight?.step.kind === 'restart-ceph' ? undefined : state.nodesDone.find((other) => other.node === node);
   const current = inFlight?.step ?? (began.length > 0 ? next : undefined);
-  const status = getRowStatus(state, node, done, current);
+  const status = getRowStatus(state, node, done, current, began.length > 0);
   const machine = findMachinePlan(state, node);
   return {
     node,
@@ -106,12 +106,14 @@ function getRowStatus(
   node: string,
   done: MachinePatchOutcome | undefined,
   current: Step | undefined,
+  hasBegun: boolean,
 ): MachineStatusRow['status'] {
   if (done?.hasOutdatedCeph === true && done.restartedCephDaemons === undefined) return isRunOver(state) ? 'left' : 'waiting';
   if (done !== undefined) return hasTurnFailed(done) || wasTurnSkipped(done, state) ? 'left' : 'done';
   if (state.phase === 'paused' && state.paused?.step !== undefined && state.steps.get(state.paused.step)?.step.node === node)
     return 'paused';
-  if (current === undefined) return 'waiting';
+  // A cancellation can end the run after a machine's last step, without ending its turn.
+  if (current === undefined) return hasBegun && isRunOver(state) ? 'left' : 'waiting';
   if (isRunOver(state)) return 'left';
   return state.phase === 'running' ? 'working' : 'paused';
 }
