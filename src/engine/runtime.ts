@@ -178,6 +178,8 @@ export interface MachinePatchStage {
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
   /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */
   admitResumedTurn?(machinePlan: MachinePlan, context: RunContext): Promise<void>;
+  /** Registers in `context.hosts` how the step's machine is reached now. A process knows that only of the machines that it has worked on. */
+  locateMachine?(step: MachineStep, context: RunContext): Promise<void>;
   /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */

@@ -20,9 +20,18 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet, selectSecurityUpdates, type PackageSet } from '../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import type { Argv } from '../ports/shell.ts';
-import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
+import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/machine-settings.ts';
+import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
+import type { SkipReason } from '../model/plan/plan.ts';
+import { inspectMachineOrSkip, type PatchableMachineInspection } from '../stages/os-patching/create-stage.ts';
+import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
 import { summarizePendingUpdates, type MachineInspection } from '../stages/os-patching/inspect-machine.ts';
-import { applianceProductsByMachineKind, getEffectiveMachineConfig, type MachineToPatch } from '../stages/os-patching/machine.ts';
+import {
+  applianceProductsByMachineKind,
+  getEffectiveMachineConfig,
+  getMachineId,
+  type MachineToPatch,
+} from '../stages/os-patching/machine.ts';
 import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { findRestartBlocker } from '../stages/os-patching/plan-machine.ts';
 import { isProxmoxVeRepository } from '../stages/pve/checks/nodes/repositories.ts';
@@ -148,7 +157,7 @@ async function inspectGuestOrMachine(
     return inspectGuestOrMachine({ ...target, row: refreshed }, { ...context, fetchLists: false });
   }
 
-  const skipReason = inspection.kind === 'skipped' ? inspection.reason : undefined;
+  const skipReason = inspection.kind === 'skipped' ? inspection.reason : findPlanningObstacle(machine, inspection, cluster, runtime.config);
   const release = system && (await readRelease(machine, system.name, hostShell, context.distroInfo, runtime.ports.clock.now()));
   const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }) };
   const patchStatus = buildPatchStatus(machine, inspection, row);
@@ -202,6 +211,22 @@ async function readRejectedVersions(
   if (!installed.known) return unknownValue(`cannot tell whether it has a rejected version: ${installed.why}`);
   const versions = listRejectedVersionsInUse(rejections.value, machine, installed.value, runningKernel);
   return knownValue(versions.length === 0 ? undefined : versions);
+}
+
+/** Like the plan, it gives a reason only for a machine that has something to do. */
+function findPlanningObstacle(
+  machine: MachineToPatch,
+  inspection: PatchableMachineInspection,
+  cluster: ClusterState,
+  config: Config,
+): SkipReason | undefined {
+  const { packages, restartDue } = summarizePendingUpdates(inspection);
+  if (packages === 0 && restartDue !== true && machine.settings.update === undefined) return undefined;
+  const id = getMachineId(machine);
+  const addresses = excludeOtherMachinesAddresses(inspection.identity.addresses, id, config);
+  const identity = { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) };
+  const guests = listGuestsUsingMachineStorage(identity, cluster);
+  return findDependencyObstacle({ machine: identity, guests, canStopGuests: findMachineConfig(config, id) !== undefined }, cluster, config);
 }
 
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {

@@ -1,6 +1,6 @@
 /** Determines at the end of a run which CVEs it has fixed. It uses only cached changelogs, so it never downloads anything. */
 import { sortCveIds } from '../../model/cves/changelog.ts';
-import { getCveFixState, listPendingCveFixes } from '../../model/cves/fix-state.ts';
+import { getCveFixState, listPendingCveFixes, type CodeInUseFacts } from '../../model/cves/fix-state.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import { getPackageChangeKey, indexByPackageChange } from '../../model/cves/source-updates.ts';
 import type { CveFix } from '../../model/inventory/inventory.ts';
@@ -8,6 +8,9 @@ import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { readInventory } from '../inventory/inventory-file.ts';
 import type { MachinePatchOutcome } from '../journal/run-state.ts';
+import { findStage } from '../machines/turn-outcome.ts';
+import { listTurnSteps } from '../machines/turn-progress.ts';
+import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
 import { readCodeInUse } from './code-in-use.ts';
 import { readCachedCves } from './pending-cves.ts';
@@ -44,7 +47,7 @@ async function readMachineResult(
   const { changes = [] } = (upgrade?.kind === 'upgrade' ? upgrade : plan?.machines?.find(({ node }) => node === machine))?.set ?? {};
   const updates = await readCachedCves(store, machine, changes);
   const fixes = [...listPendingCveFixes(updates, clock.now()), ...earlier];
-  const facts = fixes.length > 0 && isHealthy ? await readCodeInUse(getHostShell(context, machine)) : undefined;
+  const facts = fixes.length > 0 && isHealthy ? await locateAndReadCodeInUse(machine, context) : undefined;
   const listCves = (state: CveFix['state']) =>
     sortCveIds(fixes.flatMap((fix) => ((facts === undefined ? 'installed' : getCveFixState(fix, facts)) === state ? fix.cves : [])));
   // If two packages name the same CVE, the CVE counts as fixed only once the new versions of both packages are in use.
@@ -57,4 +60,15 @@ async function readMachineResult(
     awaitingRestart,
     unreadPackages: changes.filter((change) => index.get(getPackageChangeKey(change))?.cves.known !== true).length,
   };
+}
+
+/** A guest may have moved since its turn, and that turn may have ended before this process began. */
+async function locateAndReadCodeInUse(machine: string, context: RunContext): Promise<CodeInUseFacts | undefined> {
+  const [step] = listTurnSteps(machine, context.state());
+  const failure = await runOrReturnSkipReason(
+    machine,
+    context.runtime,
+    () => step && findStage(step, context)?.locateMachine?.(step, context),
+  );
+  return failure === undefined ? readCodeInUse(getHostShell(context, machine)) : undefined;
 }

@@ -221,9 +221,15 @@ async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
   // Without the list of guests, every guest would drop out of the plan. The old plans are safe, because an upgrade checks its packages.
   if (!cluster.guests.known) return;
   const fresh = await planMachines({ ...context.runtime, stages: { ...stages, later } }, cluster, state.only, remaining, isWanted);
+  // A stage that could not be planned is listed under its own name, and a run that only restarts does not list what is up to date.
+  const listed = new Set([...begun, ...fresh.machines.map(({ node }) => node), ...fresh.skippedMachines.map(({ subject }) => subject)]);
+  const replanned = config.upgrade === 'none' ? [] : later.filter(({ name }) => !listed.has(name));
+  const dropped = (plan.machines ?? [])
+    .filter(({ stage, node }) => replanned.some(({ name }) => name === stage) && !listed.has(node))
+    .map(({ node }) => ({ subject: node, why: 'it is gone, or no longer selected for patching', remedy: 'proxroll plan' }));
   const revised = replaceMachinePlans(
     plan,
-    fresh,
+    { ...fresh, skippedMachines: [...fresh.skippedMachines, ...dropped] },
     later.map(({ name }) => name),
     begun,
   );

@@ -11,10 +11,10 @@ import { parsePatchSwitch } from '../../config/sections/guest-patch.ts';
 import { matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { formatReleaseHoldHint } from '../../model/cluster/hold.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
+import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
 import { guestToMachine } from '../os-patching/machine.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
@@ -116,15 +116,6 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: s
 function meansExclusion(name: string): boolean {
   const word = parsePatchSwitch(name);
   return word === false || word === 'never';
-}
-
-/** Returns a reason to skip the guest if its node is on hold, because a hold also protects the node's guests from being restarted. */
-export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pick<ClusterState, 'nodes'>): SkipReason | undefined {
-  const host = nodes.find((node) => node.name === name)?.host;
-  const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
-  return hold === 'none'
-    ? undefined
-    : { why: `its node ${name} is on hold because ${hold.path} exists`, remedy: formatReleaseHoldHint(name, hold.path) };
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */

@@ -3,7 +3,8 @@ import { listConfiguredMachines } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { getNodeHoldSkipReason, getGuestSkipReason } from '../guests/select-guests.ts';
+import { getGuestSkipReason } from '../guests/select-guests.ts';
+import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
 import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
 import { guestToMachine, applianceProductsByMachineKind, type MachineToPatch } from '../os-patching/machine.ts';
 

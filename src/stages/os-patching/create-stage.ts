@@ -5,7 +5,7 @@ import type { Config } from '../../config/schema.ts';
 import { createBackupChecker } from '../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
-import { formatNodeConnections, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../gates/routers.ts';
+import { listNodesRoutedToQdevice } from '../../gates/routers.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../model/packages/package-set.ts';
@@ -20,8 +20,10 @@ import { inspectMachine, type MachineInspection } from './inspect-machine.ts';
 import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from './machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependents.ts';
 import { skipGuestsOnFullPools } from './pool-check.ts';
-import { findStorageConsumerObstacle } from './storage-consumers.ts';
+import { findDependencyObstacle } from './dependency-obstacles.ts';
 import { readRestartReasons } from './restart-due.ts';
+import { refreshMachineConnectionTarget } from './steps/define-step.ts';
+import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
@@ -123,13 +125,17 @@ export function createOsPatchingStage(
     },
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
     findSkipReason: (machinePlan, context) => {
-      const why = explainOutdatedPlan(machinePlan.steps, context.runtime.config, context.getClusterState().guests);
+      const cluster = context.getClusterState();
+      const hold = findNodeHoldForStep(machinePlan.steps[0], cluster);
+      if (hold !== undefined) return `${hold.why}; next: ${hold.remedy}`;
+      const why = explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests);
       return why && `${why}; next: to plan it again: proxroll ${formatCommandWithTargets('run', context.state().targets)}`;
     },
     undo: async (step, failure, context) =>
       (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps),
     getHealthBaseline: getRecordedBaseline,
     afterFailure: describeKeptGuestSnapshot,
+    locateMachine: refreshMachineConnectionTarget,
     readRestartReasons,
     admitResumedTurn: admitPackagesAfterPause,
   };
@@ -235,7 +241,7 @@ async function planStage(
       guests: guestsWithDisks,
       canStopGuests: specifics.canStopGuests === true,
     };
-    return findRoutingObstacle(machine, cluster) ?? findStorageConsumerObstacle(consumers, cluster, runtime.config) ?? plan;
+    return findDependencyObstacle(consumers, cluster, runtime.config) ?? plan;
   };
   const machines: PlannedMachine[] = [];
   const skipped: SkippedMachine[] = [];
@@ -273,14 +279,6 @@ function explainDisputedAddress(address: string, by: string, guests: readonly st
     why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but both this machine and ${by} have that address, so it is unclear which one serves them`,
     remedy: `in the configuration, assign the address to the machine that serves those disks: machines.NAME.host: ${address}`,
   };
-}
-
-/** Even an upgrade that restarts only a VPN or routing daemon would split the cluster. */
-function findRoutingObstacle({ guest }: MachineToPatch, cluster: ClusterState): SkipReason | undefined {
-  const connections = listNodeConnectionsThroughGuest(guest?.vmid, cluster);
-  if (connections.length === 0) return undefined;
-  const why = `this guest routes the cluster's traffic ${formatNodeConnections(connections)}`;
-  return { why, remedy: 'connect the nodes without this guest, or patch it by hand' };
 }
 
 function formatGuestList(guests: readonly string[]): string {

@@ -26,6 +26,7 @@ import { UnreadableStateError, wrapQueryErrorAsStepNotStarted } from '../../../e
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { hasMachineChanged, isStepOfKind, isUpgradeStep, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
+import { findNodeHoldForStep } from '../node-hold.ts';
 import { explainOutdatedPlan } from '../outdated-plan.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
@@ -76,6 +77,9 @@ function assertSettingsAgree(step: MachineStep, { runtime: { config } }: RunCont
 function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   const state = context.state();
   if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'restart')) || hasMachineChanged(step.node, state)) return;
+  const hold = findNodeHoldForStep(step, context.getClusterState());
+  if (hold !== undefined)
+    throw new PauseError('check.blocked', { headline: `${step.node} was left unchanged`, evidence: hold.why, advice: hold.remedy ?? '' });
   const evidence = explainOutdatedPlan(listTurnSteps(step.node, state), context.runtime.config, context.getClusterState().guests);
   if (evidence === undefined) return;
   throw new PauseError('check.blocked', {

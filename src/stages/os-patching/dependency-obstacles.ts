@@ -1,0 +1,18 @@
+/** Decides whether a machine must be skipped because the cluster or its guests cannot do without it. The plan and the inventory both ask. */
+import type { Config } from '../../config/schema.ts';
+import { formatNodeConnections, listNodeConnectionsThroughGuest } from '../../gates/routers.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import { findStorageConsumerObstacle, type StorageConsumers } from './storage-consumers.ts';
+
+export function findDependencyObstacle(consumers: StorageConsumers, cluster: ClusterState, config: Config): SkipReason | undefined {
+  return findRoutingObstacle(consumers.machine.vmid, cluster) ?? findStorageConsumerObstacle(consumers, cluster, config);
+}
+
+/** Even an upgrade that restarts only a VPN or routing daemon would split the cluster. */
+function findRoutingObstacle(vmid: number | undefined, cluster: ClusterState): SkipReason | undefined {
+  const connections = listNodeConnectionsThroughGuest(vmid, cluster);
+  if (connections.length === 0) return undefined;
+  const why = `this guest routes the cluster's traffic ${formatNodeConnections(connections)}`;
+  return { why, remedy: 'connect the nodes without this guest, or patch it by hand' };
+}
