@@ -56,8 +56,9 @@ function describeBlocker({ address, activity, silentForMs = 0 }: OtherNameServer
       return silentForMs < startupTimeoutMs ? toBlocker('does not answer yet', true) : undefined;
     case 'stranded':
       return toBlocker('is still stopped', false);
-    // Stryker disable next-line StringLiteral: without this case, the function also returns undefined.
+    // Stryker disable next-line StringLiteral,ConditionalExpression: without this case, the function also returns undefined.
     case 'stopping':
+      return undefined;
     // Stryker disable next-line StringLiteral,ConditionalExpression: without this case, the function also returns undefined.
     case 'none':
       return undefined;
