@@ -24,6 +24,9 @@ const approvedMachines = {
   'nodes-and-guests': ['pve1', 'pve2', 'pve3', 'ct 120 (web)', 'vm 121 (sql)', 'vm 122 (wiki)'],
 };
 
+/** A pause of these releases does not record that a kernel has failed. */
+const releasesWithoutFailedKernels = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'];
+
 function findMissing(before: readonly string[], after: readonly string[] = []): readonly string[] {
   return before.filter((one) => !after.includes(one));
 }
@@ -81,7 +84,14 @@ for (const release of readdirSync(folder)) {
     assert.match((await outputOf('plan', 'diff', ...digests)).out, /pve3/);
     // The operator has fixed the cause of the pause.
     service.world.node('pve4').kernelErrors = [];
-    assert.equal(await service.runs(), Exit.ok);
+    if (releasesWithoutFailedKernels.includes(release)) assert.equal(await service.runs(), Exit.ok);
+    else {
+      // The pause has stored pve4's kernel as failed, so pve1 boots it only if the operator accepts that.
+      assert.equal(await service.runs(), Exit.paused);
+      assert.match((await outputOf('status')).out, /what {3}kernel 6\.17\.4-2-pve has failed on pve4, and pve1 would boot it/);
+      await service.calls(['resume', '--accept', 'pve4/failed-kernel/6.17.4-2-pve']);
+      assert.equal(await service.ends(), Exit.ok);
+    }
     assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`));
   });
 
