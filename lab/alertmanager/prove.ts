@@ -10,7 +10,7 @@ import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { getHostAddress } from '../hosts/network.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import type { LabRun } from '../isolation/lab-run.ts';
-import { readProxrollStatus, resumeUntilFinished, skipRepair } from '../operator/resume.ts';
+import { readProxrollStatus, resumeAndAcceptSuspectKernel, resumeUntilFinished, skipRepair } from '../operator/resume.ts';
 import { runServiceToEnd } from '../operator/service.ts';
 import { captureAsOperator, runAsOperator } from '../operator/terminal.ts';
 import { buildMachineLayers, createStandaloneHost } from '../patching/systems.ts';
@@ -89,7 +89,7 @@ export async function proveAlertmanager(labRun: LabRun, { deb, seed }: LabReques
   setRebootDelay(lost, 2_000);
   restoreNodePower(lost);
   await cluster.whole(lost, 120_000);
-  await runAsOperator(cluster, 'proxroll resume');
+  await resumeAndAcceptSuspectKernel(cluster);
   const { phase } = await resumeUntilFinished(fixture, skipRepair);
   const [atEnd, sent, ownSent] = [await readSilences(), await readNotifications('NodeDown'), await readNotifications('ProxrollNodeDown')];
 

@@ -59,6 +59,22 @@ export async function resumeUntilFinished(
   }
 }
 
+/**
+ * Resumes a run that paused because a node stayed off after its reboot. That makes the new kernel a suspect, so the run pauses again before
+ * the next node, and the operator accepts the finding that the pause names.
+ *
+ * @throws Error if the run does not pause for the kernel.
+ */
+export async function resumeAndAcceptSuspectKernel(cluster: LabCluster): Promise<void> {
+  await runAsOperator(cluster, 'proxroll resume');
+  const { phase } = await waitForServiceEnd(cluster);
+  await runAsOperator(cluster, 'proxroll status');
+  const { paused } = await readProxrollStatus(cluster);
+  const [option] = /--accept [\w-]+\/failed-kernel\/[\w.-]+/.exec(paused?.next ?? '') ?? [];
+  if (option === undefined) throw new Error(`the run did not pause for the suspect kernel: ${paused?.what ?? `it is ${phase}`}`);
+  await runAsOperator(cluster, `proxroll resume ${option}`);
+}
+
 /** Does nothing. Use this for pauses that resolve themselves with time. */
 export function skipRepair(): Promise<void> {
   return Promise.resolve();

@@ -44,7 +44,7 @@ export async function proveCancel(plan: FaultProofOptions): Promise<readonly Ver
     carrier,
     'the wait before the reboot of pve2',
     5 * 60_000,
-    (event) => event.type === 'warned' && /waiting.*quorum/.test(event.headline),
+    (event) => event.type === 'warned' && /waiting.*pve3 is offline/.test(event.headline),
   );
   const waiting = await verifyNodeIsReadyForReboot(fixture);
 

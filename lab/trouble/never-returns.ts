@@ -1,6 +1,6 @@
 /**
  * In the `never-returns` proof, a peer stays off after its reboot. The run must pause, change nothing else, and continue when
- * the node is back.
+ * the node is back and the operator has accepted its kernel.
  */
 import { readPackageVersions } from '../verification/evidence.ts';
 import { stayOffAfterReboot, restoreNodePower, setRebootDelay } from '../cluster/faults.ts';
@@ -8,7 +8,7 @@ import { getFirstNodeAddress, runAsOperator } from '../operator/terminal.ts';
 import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
 import { createVerdict } from '../verification/verdict.ts';
-import { resumeUntilFinished, skipRepair, startService, readProxrollStatus } from '../operator/resume.ts';
+import { resumeAndAcceptSuspectKernel, resumeUntilFinished, skipRepair, startService, readProxrollStatus } from '../operator/resume.ts';
 import { verifyFinalState } from './final-state.ts';
 import { createClusterFixture, runOnOwnNode, logWithElapsedTime } from './fixture.ts';
 import { gatherAndPrintEvidence } from './print-evidence.ts';
@@ -50,7 +50,7 @@ export async function proveNeverReturns(plan: FaultProofOptions): Promise<readon
   restoreNodePower(lost);
   await cluster.whole(lost, 120_000);
   logWithElapsedTime(fixture, 'pve2 is back, and a member');
-  await runAsOperator(cluster, 'proxroll resume');
+  await resumeAndAcceptSuspectKernel(cluster);
   const ending = await resumeUntilFinished(fixture, skipRepair);
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [...verdictsWhileStopped, ...(await verifyFinalState(fixture, evidence, ending))];
