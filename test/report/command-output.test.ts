@@ -243,7 +243,7 @@ test('shows the progress of each node and the temporary changes of an active run
     run 20261122-0400-3fa9 of homelab: running for 4 min 20 s
       began 2026-11-22 04:00, last event 2026-11-22 04:03, on pve1, proxroll 0.1.0
       0 of 2 nodes, 3 of 14 steps done; 3 of 3 guests moved, 24 of 24 GiB, 546 MiB/s
-      pve2: waiting for it to boot again (1:00)
+      pve2: waiting for its reboot (1:00)
       expected end 04:11
 
       pve2  reboot for 1 min (kernel 6.14.8-pve is installed, 6.14.5-pve is

@@ -90,7 +90,7 @@ export const propertiesByStepKind: Readonly<Record<NodeStepKind, StepKindPropert
   },
   'try-kernel': { ...settingStepTraits, awaited: 'the new kernel to be set for a trial boot', usuallyS: 15, work: 'reboots' },
   'guard-on': { ...settingStepTraits, awaited: 'the reboot alert to be set up', usuallyS: 5 },
-  reboot: { deadlineKeys: ['reboot'], attempts: 'reboot', silent: true, awaited: 'it to boot again', usuallyS: 240, work: 'reboots' },
+  reboot: { deadlineKeys: ['reboot'], attempts: 'reboot', silent: true, awaited: 'its reboot', usuallyS: 240, work: 'reboots' },
   // The timeout covers only the last safety checks. The run is paused while the administrator works, so that time is not limited.
   manual: {
     deadlineKeys: ['rejoin'],

@@ -39,7 +39,7 @@ function shown(reported: readonly TimedEvent[], seconds: number, columns: number
 test('80 columns: shows the step, elapsed time, migration progress and expected end of each node', () => {
   assert.deepEqual(shown(untilReboot, 260, 80), [
     'homelab: running, 4:20 (run 20261122-0400-3fa9)',
-    'pve2: waiting for it to boot again (1:00)',
+    'pve2: waiting for its reboot (1:00)',
     '0 of 2 nodes, 3 of 14 steps done; 3 of 3 guests moved, 24 of 24 GiB, 546 MiB/s',
     'expected end 04:11',
     '',
@@ -59,7 +59,7 @@ test('80 columns: shows the step, elapsed time, migration progress and expected 
 test('40 columns: shows the same facts', () => {
   assert.deepEqual(shown(untilReboot, 260, 40), [
     'homelab: running, 4:20 (run 20261122-0…',
-    'pve2: waiting for it to boot again',
+    'pve2: waiting for its reboot',
     '(1:00)',
     '0 of 2 nodes, 3 of 14 steps done; 3 of',
     '3 guests moved, 24 of 24 GiB, 546 MiB/s',
