@@ -59,8 +59,7 @@ test('80 columns: shows the step, elapsed time, migration progress and expected 
 test('40 columns: shows the same facts', () => {
   assert.deepEqual(shown(untilReboot, 260, 40), [
     'homelab: running, 4:20 (run 20261122-0…',
-    'pve2: waiting for its reboot',
-    '(1:00)',
+    'pve2: waiting for its reboot (1:00)',
     '0 of 2 nodes, 3 of 14 steps done; 3 of',
     '3 guests moved, 24 of 24 GiB, 546 MiB/s',
     'expected end 04:11',
