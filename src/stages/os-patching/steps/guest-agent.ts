@@ -28,9 +28,19 @@ import {
 } from '../clients/guest-agent.ts';
 import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
 
+const failureHeadline = 'the guest agent could not be set up';
+
 async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {
-  await context.record({ type: 'warned', subject: node, headline: `the guest agent could not be set up: ${why}`, advice });
+  await context.record({ type: 'warned', subject: node, headline: `${failureHeadline}: ${why}`, advice });
   return { yes: true, detail: 'none' } as const;
+}
+
+function hasGivenUpOnAgent({ node }: MachineStep, context: RunContext): boolean {
+  return context.state().warnings.some(({ subject, headline }) => subject === node && headline.startsWith(failureHeadline));
+}
+
+function isAgentInstalled({ node }: MachineStep, context: RunContext): Promise<boolean> {
+  return runQuery(getHostShell(context, node), guestAgentInstalledQuery);
 }
 
 const stepTraits = { ...propertiesByStepKind.upgrade, awaited: 'the guest agent to be set up', usuallyS: 20 };
@@ -64,7 +74,7 @@ export const enableGuestAgentHandler = defineMachineStep(
     run: async (step, _memo, context) => {
       const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
-      if (isGuestAgentEnabled(option) || !(await runQuery(getHostShell(context, step.node), guestAgentInstalledQuery))) return;
+      if (isGuestAgentEnabled(option) || !(await isAgentInstalled(step, context))) return;
       try {
         await setGuestAgentOption(hostShell, guest.vmid, buildEnabledGuestAgentOption(option));
       } catch (error) {
@@ -80,7 +90,9 @@ export const enableGuestAgentHandler = defineMachineStep(
     probe: async (step, _memo, context) => {
       const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
-      return { yes: true, detail: isGuestAgentEnabled(option) ? `agent: ${option ?? ''}` : 'none' };
+      if (isGuestAgentEnabled(option)) return { yes: true, detail: `agent: ${option ?? ''}` };
+      if (hasGivenUpOnAgent(step, context) || !(await isAgentInstalled(step, context))) return { yes: true, detail: 'none' };
+      return { yes: false, evidence: "the guest agent is not enabled in the VM's options", again: true };
     },
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
