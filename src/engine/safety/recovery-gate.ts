@@ -29,6 +29,8 @@ import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
 const pollMs = 5000;
+/** A target that has passed is probed again after this time, because it may break while the run waits for the others. */
+const maxPassAgeMs = 60_000;
 /** Most guests boot within this time. */
 const warnAfterMs = 2 * 60_000;
 
@@ -179,12 +181,13 @@ export function waitForRecovery(
   wait: Pick<Wait<unknown>, 'purpose' | 'timeoutMs' | 'notice'>,
   context: RunContext,
 ): Promise<readonly HealthProblem[]> {
-  let open = targets;
-  const poll = async (): Promise<PollResult<readonly HealthProblem[]>> => {
+  const passedAtMs = new Map<RecoveryProbeTarget, number>();
+  const poll = async (waitedMs: number): Promise<PollResult<readonly HealthProblem[]>> => {
+    const open = targets.filter((target) => waitedMs - (passedAtMs.get(target) ?? -Infinity) >= maxPassAgeMs);
     const verdicts = await mapLimited(open, findProblem);
     const problems = verdicts.flatMap((problem) => problem ?? []);
     if (problems.length === 0) return { value: problems };
-    open = open.filter((_, index) => verdicts[index] !== undefined);
+    for (const target of open.filter((_, index) => verdicts[index] === undefined)) passedAtMs.set(target, waitedMs);
     const waitingFor = `restarted guests: ${problems.map(formatHealthProblem).join('; ')}`;
     return { waitingFor, advice: 'check their consoles', onTimeout: () => problems };
   };
