@@ -121,7 +121,7 @@ test("pauses after two minutes if a guest's node cannot be asked for the baselin
   assert.equal(Math.floor(harness.elapsedMs / 60_000), 2);
 });
 
-test('waits for a slow guest, warns after two minutes, and stops probing the guests that are back', async () => {
+test('waits for a slow guest, warns after two minutes, and probes the guests that are back only once a minute', async () => {
   const harness = await createRun();
   await harness.record(probed('pve2', shop, cache));
   harness.world.guest(120).hangs = true;
@@ -131,7 +131,17 @@ test('waits for a slow guest, warns after two minutes, and stops probing the gue
   await harness.drive(waitForRestartedGuestsOrPause('pve2', harness.context));
   assert.deepEqual([await counts, harness.context.state().warnings], [[0, 1], []]);
   assert.equal(harness.listEvents('warned')[0]?.subject, 'pve2');
-  assert.equal(harness.commands.filter((command) => command.includes('agent 121')).length, 1);
+  assert.equal(harness.commands.filter((command) => command.includes('agent 121')).length, 3);
+});
+
+test('a guest that breaks while the run waits for another one has not recovered', async () => {
+  const harness = await createRun({ deadlines: { rejoin: 5 } });
+  await harness.record(probed('pve2', shop, cache));
+  harness.world.guest(120).hangs = true;
+  harness.after(30_000, () => (harness.world.guest(121).hangs = true));
+  harness.after(150_000, () => (harness.world.guest(120).hangs = false));
+  const { reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context));
+  assert.deepEqual(reason.guestsDown, [121]);
 });
 
 const silence = 'guest-agent does not answer (QEMU guest agent is not running)';
