@@ -2,6 +2,7 @@
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import type { SimPendingPackage } from '../packages/apt-state.ts';
 import { getFaultEffect, type TimedWorldCommand, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 
@@ -70,6 +71,16 @@ export interface StoredApprovalRecord {
   readonly plan: Plan;
 }
 
+export interface MachinePatchState {
+  readonly name: string;
+  readonly pending: readonly SimPendingPackage[];
+  /** The pending updates that no hold or rejection keeps back. */
+  readonly due: readonly SimPendingPackage[];
+  readonly runningKernel: string;
+  readonly nextKernel: string;
+  readonly newestKernel: string;
+}
+
 export interface TimedJournalEvent {
   /** The position in `facts` at which the entry became durable. */
   readonly at: number;
@@ -80,6 +91,8 @@ export interface TimedJournalEvent {
   /** The node whose agent wrote the entry. */
   readonly by: string;
   readonly event: RunEvent;
+  /** For `run.finished`, the state of every node and machine at that moment. */
+  readonly patchStates?: readonly MachinePatchState[];
 }
 
 /** Returns the configuration that was in effect at a time. An edit takes effect with the next process. */

@@ -1,7 +1,7 @@
 /** Checks that the timer waits with a new kernel series, and that nodes wait for the lead node. */
 import { compareKernelsNaturally, defaultKernelByPveMajor, type SimNode } from '../hosts/node.ts';
 import { getKernelOfPackage, type SimPendingPackage } from '../packages/apt-state.ts';
-import { findFirstViolation, getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+import { findFirstViolation, getConfigAt, splitIntoRuns, type MachinePatchState, type RunHistory } from './history.ts';
 
 const dayMs = 86_400_000;
 const isSeriesPackage = (name: string): boolean => /^proxmox-kernel-\d+\.\d+$/.test(name);
@@ -50,10 +50,10 @@ function hasRunLongEnough(lead: SimNode, kernel: string, ms: number, index: numb
 }
 
 /** Returns whether a run may leave this update pending, because it belongs to a kernel that has to wait. */
-export function mayWaitForKernel({ name }: SimPendingPackage, machine: SimNode, { config, journal, world }: RunHistory): boolean {
+export function mayWaitForKernel({ name }: SimPendingPackage, machine: MachinePatchState, { config, journal, world }: RunHistory): boolean {
   if (!/^proxmox-(?:default-(?:kernel|headers)$|(?:kernel|headers)-\d)/.test(name)) return false;
   if (config.lead_node !== 'none' && world.findNode(machine.name) !== undefined) return true;
-  const series = machine.apt.pending.find((item) => item.from === undefined && isSeriesPackage(item.name))?.name;
+  const series = machine.pending.find((item) => item.from === undefined && isSeriesPackage(item.name))?.name;
   const isTimerAtWork = journal.some(({ event }) => (event.type === 'run.began' && event.trigger === 'timer') || 'resumedByTimer' in event);
   return (
     isTimerAtWork &&

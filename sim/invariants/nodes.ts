@@ -1,9 +1,17 @@
 /** Checks how a run treats nodes: it keeps quorum, handles one node at a time, reboots each only once and reports the result truthfully. */
+import type { RunEventPayload } from '../../src/model/run/event.ts';
 import { checkExportersReported, isExporterTitle } from './exporters.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import { getNewestKernel, type SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
-import { findFirstViolation, happenedJustBefore, wasShutDownByOperator, type RunHistory } from './history.ts';
+import {
+  findFirstViolation,
+  happenedJustBefore,
+  splitIntoRuns,
+  wasShutDownByOperator,
+  type MachinePatchState,
+  type RunHistory,
+} from './history.ts';
 import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
@@ -259,28 +267,58 @@ function isDeleted(title: string, facts: readonly WorldLogEntry[]): boolean {
   return facts.some(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid === vmid);
 }
 
+export function capturePatchStates({ facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly MachinePatchState[] {
+  return [...world.nodes, ...world.allMachines].map((machine) => ({
+    name: machine.name,
+    pending: [...machine.apt.pending],
+    due: listDueUpdates(machine, { facts, world }),
+    runningKernel: machine.runningKernel,
+    nextKernel: machine.nextKernel,
+    newestKernel: getNewestKernel(machine),
+  }));
+}
+
 /** Checks that every machine reported as patched has no pending updates and runs its newest kernel, or that the report explains why not. */
 export function checkReportedNodesPatched(history: RunHistory): string | undefined {
-  const { facts, journal, world, config } = history;
+  const { journal, world } = history;
+  for (const [index, { event, patchStates }] of journal.entries()) {
+    if (event.type !== 'run.finished') continue;
+    // A later run refreshes the package lists and may pin a kernel, so the final state of the world says nothing about this report.
+    const isFollowed = journal.slice(index).some((later) => later.event.type === 'run.began');
+    const states = (isFollowed ? patchStates : undefined) ?? capturePatchStates(history);
+    const past = journal.slice(0, index);
+    const what = findUnpatchedMachine(event, states, splitIntoRuns(past).at(-1) ?? past, history);
+    if (what !== undefined) return what;
+  }
   const done = journal.find(({ event }) => event.type === 'run.finished')?.event;
   if (done?.type !== 'run.finished') return undefined;
+  return checkHeldRebootsReported(history) ?? checkExportersReported(world, done.patched, done.left);
+}
+
+function findUnpatchedMachine(
+  done: RunEventPayload<'run.finished'>,
+  states: readonly MachinePatchState[],
+  run: RunHistory['journal'],
+  history: RunHistory,
+): string | undefined {
+  const { facts, world, config } = history;
   for (const name of done.patched.filter(
     (candidate) => !isUnifiDeviceTitle(candidate, { config }) && !candidate.startsWith('certificate ') && !isExporterTitle(candidate),
   )) {
-    const node = world.findNode(name) ?? world.findMachine(name);
-    if (node === undefined && isDeleted(name, facts)) continue;
-    if (node === undefined) return `${name} is reported as patched, but does not exist`;
+    const machine = states.find((state) => state.name === name);
+    if (machine === undefined && isDeleted(name, facts)) continue;
+    if (machine === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
-    const due = listDueUpdates(node, { facts, world }).filter((update) => !mayWaitForKernel(update, node, history));
+    const due = machine.due.filter((update) => !mayWaitForKernel(update, machine, history));
     const { upgrade } = world.findNode(name) === undefined ? config : readNodeSettings(name, history);
     if (upgrade === 'full' && due.length > 0) return `${name} is reported as patched, but has ${due.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||
-      journal.some(({ event }) => event.type === 'node.done' && event.node === name && event.left.length > 0);
+      run.some(({ event }) => event.type === 'node.done' && event.node === name && event.left.length > 0);
     const isPinnedBack =
-      node.runningKernel === getNewestKernel(node) && facts.some(({ event }) => getFaultEffect(event, 'pins-kernel-back')?.node === name);
-    if (node.runningKernel !== node.nextKernel && !left && !isPinnedBack)
-      return `${name} is reported as patched, but still runs kernel ${node.runningKernel}`;
+      machine.runningKernel === machine.newestKernel && facts.some(({ event }) => getFaultEffect(event, 'pins-kernel-back')?.node === name);
+    if (machine.runningKernel !== machine.nextKernel && !left && !isPinnedBack)
+      return `${name} is reported as patched, but still runs kernel ${machine.runningKernel}`;
   }
-  return checkHeldRebootsReported(history) ?? checkExportersReported(world, done.patched, done.left);
+  return undefined;
 }

@@ -32,6 +32,7 @@ import { getNodeSettings } from '../../src/config/node-settings.ts';
 import { saveUndrainRequest } from '../../src/engine/lifecycle/undrain-request.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import { captureHandover } from '../invariants/drain.ts';
+import { capturePatchStates } from '../invariants/nodes.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 
 /** The program under test. It is called once for each agent process. */
@@ -406,7 +407,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     }
   };
   const recordEvent = (by: string, event: RunEvent): void =>
-    void journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now() + agent.clockAheadMs, by, event });
+    void journal.push({
+      at: world.log.entries.length,
+      atMs: clock.now(),
+      wallMs: clock.now() + agent.clockAheadMs,
+      by,
+      event,
+      ...(event.type === 'run.finished' ? { patchStates: capturePatchStates({ facts: world.log.entries, world }) } : {}),
+    });
   const onEvent = (event: RunEvent, line: string): void => {
     print('agent', line);
     if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
