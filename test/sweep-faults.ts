@@ -296,8 +296,14 @@ function injectAtCall(createFault: (context: FaultContext) => Fault): SweepFault
 
 function publishNewManager({ world, agent }: FaultContext): Fault {
   const { pve } = world.node(agent.ownNode);
-  const nodes = world.nodes.filter((node) => node.pve === pve).map(({ name }) => name);
-  return aptFaults.published(nodes, [{ name: 'pve-manager', to: pve === 8 ? '8.4.99' : '9.1.99' }]);
+  const nodes = world.nodes.filter((node) => node.pve === pve);
+  // apt would ignore a version below the one that is already pending.
+  const gets93 = nodes.some(({ spec }) => spec.pending?.some(({ name, to }) => name === 'pve-manager' && to.startsWith('9.3.')) === true);
+  const release = pve === 8 ? '8.4' : gets93 ? '9.3' : '9.1';
+  return aptFaults.published(
+    nodes.map(({ name }) => name),
+    [{ name: 'pve-manager', to: `${release}.99` }],
+  );
 }
 
 /**

@@ -6,6 +6,7 @@ import type { SimNode } from '../hosts/node.ts';
 import type { SimProcess } from '../hosts/process.ts';
 import type { PackageSpec } from '../world/spec.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
+import { compareVersions } from '../../src/model/packages/version.ts';
 
 /**
  * Waits for dpkg's lock as `DPkg::Lock::Timeout` does.
@@ -50,9 +51,14 @@ function waitForLockRelease(process: SimProcess, ms: number): Promise<boolean> {
   });
 }
 
-/** Makes the packages published since the last `apt-get update` visible. */
+/** Makes the packages published since the last `apt-get update` visible. apt's candidate is the highest version, not the latest to appear. */
 export function refreshPackageLists(apt: SimAptState): void {
   for (const pending of apt.unseen) {
+    const candidate = apt.pending.find(({ name }) => name === pending.name)?.to ?? apt.installed.get(pending.name);
+    if (candidate !== undefined && compareVersions(pending.to, candidate) < 0) {
+      if (keepsOldVersions(pending)) apt.otherVersions.push(pending);
+      continue;
+    }
     apt.otherVersions.push(...apt.pending.filter((item) => item.name === pending.name && item.to !== pending.to && keepsOldVersions(item)));
     apt.pending = apt.pending.filter(({ name }) => name !== pending.name);
     apt.pending.push(pending);
