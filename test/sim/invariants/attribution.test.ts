@@ -326,3 +326,35 @@ test('invariant 32 accepts a leftover silence only while the warning about it st
   assert.equal(isBroken(warns('silences cannot be created')), true);
   assert.equal(isBroken(warns(leftover), warns('they have now been ended', { takesBack: leftover })), true);
 });
+
+test('invariant 35 lets a cancelled run finish without a guest only if that was lost during a step and is reported as failed', () => {
+  const node = 'vm 101 (db)';
+  const pending = [{ name: 'libc6', from: '2.41-12', to: '2.41-13' }];
+  const plan = { nodePlans: [], machines: [{ node, steps: [], set: { changes: pending } }] };
+  const planned: Entry = { journal: { type: 'plan.made', plan } as unknown as RunEvent };
+  const step = `machines/${node}/upgrade` as const;
+  const begins: Entry = { journal: { type: 'step.started', step, why: '', remembered: {} } };
+  const completes: Entry = { journal: { type: 'step.done', step, how: 'ran', tookMs: 0 } };
+  const done = { type: 'node.done', node, packages: 0, rebooted: false, left: [] } as const;
+  const fails: Entry = { journal: { ...done, failed: true } };
+  const rollsBack: Entry = { journal: { type: 'steps.planned', wave: `undo:${node}`, steps: [] } };
+  const isLost = stops(101, 'pve2', 'power-loss');
+  const returns: Entry = { type: 'guest.runs', vmid: 101, title: 'vm 101', node: 'pve2', how: 'started' };
+  const judgeCancel = (before: readonly Entry[], after: readonly Entry[]) => {
+    const past = [{ journal: runBegins }, planned, ...before];
+    const end: Entry = { journal: { type: 'run.finished', patched: [], left: [] } };
+    const history = buildHistory({ guests: { 101: { name: 'db', on: 'pve2', inside: { pending } } } }, [...past, ...after, end]);
+    return judge(35, { ...history, requests: [{ kind: 'cancel', atMs: history.endMs + (past.length + 0.5) * 60_000 }] });
+  };
+  const violation = 'the cancelled run ended as finished, although vm 101 (db) was not upgraded';
+  assert.equal(judgeCancel([begins, isLost], [fails]), undefined);
+  assert.equal(judgeCancel([begins, isLost], [rollsBack, returns, fails]), undefined);
+  assert.equal(judgeCancel([begins], [fails]), violation);
+  assert.equal(judgeCancel([begins], [isLost, fails]), violation);
+  assert.equal(judgeCancel([begins, stops(101, 'pve2', 'shutdown')], [fails]), violation);
+  assert.equal(judgeCancel([begins, isLost], [returns, fails]), violation);
+  assert.equal(judgeCancel([begins, isLost], [{ journal: done }]), violation);
+  assert.equal(judgeCancel([begins, isLost], [rollsBack]), violation);
+  assert.equal(judgeCancel([isLost], [begins, fails]), violation);
+  assert.equal(judgeCancel([begins, completes, isLost], [fails]), violation);
+});
