@@ -34,7 +34,7 @@ export const agentFaults = {
   clockJumps: (ms: number): Fault => ({
     title: `clock jumps by ${ms / 1000} s`,
     inject: ({ world }) => {
-      for (const node of world.nodes) node.clockOffsetMs += ms;
+      for (const node of world.nodes) node.setClockOffset(node.clockOffsetMs + ms, world.timers.now());
     },
   }),
 } as const;

@@ -122,7 +122,7 @@ export class BootSimulator {
     if (nextBoot.unsynchronisedClock === true) {
       // A board with a dead clock battery starts with a time in the past.
       node.clockSynchronised = false;
-      node.clockOffsetMs -= 86_400_000;
+      node.setClockOffset(node.clockOffsetMs - 86_400_000, world.timers.now());
     }
     applyPendingNetworkConfig(node);
     node.downLinks.clear();

@@ -132,6 +132,8 @@ export class SimNode {
   /** The time at which the cluster last heard from the node. It is set only while the node is offline. */
   lostAtMs: number | undefined;
   clockOffsetMs: number;
+  /** The earlier values of `clockOffsetMs`, oldest first. */
+  readonly #pastClockOffsets: { readonly untilMs: number; readonly offsetMs: number }[] = [];
   clockSynchronised: boolean;
   subscribed: boolean;
   zfs: 'absent' | 'healthy' | 'degraded';
@@ -196,6 +198,16 @@ export class SimNode {
     this.bootMs = spec.bootMs ?? latencies.bootMs ?? defaultLatencies.bootMs;
     this.shutdownMs = spec.shutdownMs ?? latencies.shutdownMs;
     for (const kind of exporterNames) if (this.apt.installed.has(getExporterPackageName(kind))) setUpExporterPackage(this, kind);
+  }
+
+  setClockOffset(offsetMs: number, nowMs: number): void {
+    this.#pastClockOffsets.push({ untilMs: nowMs, offsetMs: this.clockOffsetMs });
+    this.clockOffsetMs = offsetMs;
+  }
+
+  /** Returns what the node's clock showed at a simulated time. */
+  getWallTimeMs(atMs: number): number {
+    return atMs + (this.#pastClockOffsets.find(({ untilMs }) => atMs < untilMs)?.offsetMs ?? this.clockOffsetMs);
   }
 
   get softReboots(): number {

@@ -212,7 +212,7 @@ export function healAllFaults({ world, agent }: FaultContext): void {
     node.deadCorosyncLinks.clear();
     for (const path of ['/etc/proxroll/hold', '/etc/fstab', '/etc/hosts']) restoreOriginalFile(node, path);
     node.login = 'works';
-    node.clockOffsetMs = node.spec.clock?.offsetMs ?? 0;
+    node.setClockOffset(node.spec.clock?.offsetMs ?? 0, world.timers.now());
     node.missingStorages.clear();
     node.sickUnits.clear();
     node.apt.failing.clear();

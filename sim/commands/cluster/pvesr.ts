@@ -42,7 +42,7 @@ function printPvesrStatus(process: SimProcess): number {
   for (const guest of world.guests.on(node.name))
     for (const [index, [target, { error, disabled, failedAttempts = 0 }]] of [...guest.replicas].entries()) {
       const syncedAtMs = getLastReplicationMs(world, guest, target);
-      const last = syncedAtMs === undefined ? '-' : world.dateTime(syncedAtMs).replace(' ', '_');
+      const last = syncedAtMs === undefined ? '-' : world.dateTime(node.getWallTimeMs(syncedAtMs)).replace(' ', '_');
       const cells = [
         `${guest.vmid}-${index}`.padEnd(10),
         (disabled === true ? 'No' : 'Yes').padEnd(10),
