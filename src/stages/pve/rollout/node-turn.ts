@@ -6,6 +6,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { type NodeHealthBaseline, type Step, buildNodeStepId } from '../../../model/plan/step.ts';
+import { isDisruptiveStep } from '../../../model/plan/step-disruption.ts';
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
@@ -84,6 +85,9 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     // Guests may have been started on the node while we waited.
     if (begins && (await waitIfVotesAreMissing(node, context))) await drainAgain();
     await executeStep(step, context, step.kind === 'upgrade' ? ensureStillDrained : undefined);
+    // Writing the boot entries takes long enough for another node to leave the cluster before the drain.
+    if (step.kind === 'pin-kernel' && isUntouched({ ...wave, steps: wave.steps.filter(isDisruptiveStep) }, context))
+      await waitIfVotesAreMissing(node, context);
   }
   const earlier = findWave(context, `after:${node}`);
   const after = earlier ?? (await planRebootWave(node, before, context));
@@ -167,8 +171,8 @@ function groupConcurrentSteps(steps: readonly Step[]): readonly (readonly Step[]
 }
 
 /**
- * Checks, before any package is changed, whether another node went down during the drain. A cheap local query counts the quorum votes, and
- * the full checks only run if a vote is missing.
+ * Checks whether another node has gone down since the turn began. A cheap local query counts the quorum votes, and the full checks only
+ * run if a vote is missing.
  *
  * @returns Whether the full checks had to run.
  * @throws PauseError
