@@ -217,7 +217,7 @@ async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
   const begun = new Set([...state.nodesDone.map(({ node }) => node), ...planned.filter((node) => hasTurnBegun(node, context))]);
   const isWanted = (machine: string) => !begun.has(machine) && (planned.includes(machine) || !isRunBoundToPlan(state, config));
   const remaining = { ...plan, nodePlans: plan.nodePlans.filter(({ node }) => !begun.has(node)) };
-  const cluster = await context.refreshClusterState();
+  const cluster = await stages.nodes.withStartedGuests(await context.refreshClusterState(), context);
   // Without the list of guests, every guest would drop out of the plan. The old plans are safe, because an upgrade checks its packages.
   if (!cluster.guests.known) return;
   const fresh = await planMachines({ ...context.runtime, stages: { ...stages, later } }, cluster, state.only, remaining, isWanted);

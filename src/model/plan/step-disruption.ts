@@ -76,7 +76,7 @@ const disruptionsByMachineStepKind: ReadonlyMap<string, StepDisruption> = new Ma
 ]);
 
 /** An upgrade restarts the server's services, and so cuts its clients off just as taking it offline does. */
-const clientInterruptingStepPattern = /^machines:(close|upgrade|dnf-upgrade|apk-upgrade|update-app)$/;
+const clientInterruptingStepPattern = /^(guests|machines):(close|upgrade|dnf-upgrade|apk-upgrade|update-app)$/;
 
 export function getStepDisruption(step: Step): StepDisruption {
   if (!isMachineStep(step)) return disruptionsByNodeStepKind[step.kind];

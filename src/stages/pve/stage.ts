@@ -4,6 +4,7 @@ import { HostRegistry } from '../../engine/host-registry.ts';
 import type { NodePatchStage } from '../../engine/runtime.ts';
 import { runPreflightChecks } from './checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';
+import { withStartedGuests } from './discovery/live-guests.ts';
 import { readQuorumVotes } from './discovery/refresh.ts';
 import { buildClusterPlan } from './plan/plan.ts';
 import { pveStepHandlers } from './steps/index.ts';
@@ -41,6 +42,7 @@ export const pveStage: NodePatchStage = {
   prepare: prepareNodeRollout,
   plan: buildClusterPlan,
   execute: executeNodeRollout,
+  withStartedGuests,
   readFinalGuestState: verifyGuestsAfterRun,
   listFinalKernelProblems,
   listFinalCephProblems,

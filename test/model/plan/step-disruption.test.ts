@@ -25,7 +25,8 @@ for (const [kinds, disruption, treatment] of [
   [inStage('shut-guests'), { machine: 'down', guests: 'dependants' }, 'gated'],
   [inStage('restart', 'shut-down', 'roll-back'), { machine: 'down' }, 'gated'],
   [inStage('close', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'), { machine: 'affected', interruptsClients: true }, 'gated'],
-  [['guests:upgrade', 'machines:added-by-a-later-release'], { machine: 'affected' }, 'disruptive'],
+  [['guests:upgrade', 'guests:update-app'], { machine: 'affected', interruptsClients: true }, 'gated'],
+  [['guests:fetch', 'machines:added-by-a-later-release'], { machine: 'affected' }, 'disruptive'],
 ] as const)
   test(`treats as ${treatment}: ${kinds.join(', ')}`, () => {
     for (const step of kinds.map((kind) => createStep(kind)))
@@ -49,9 +50,13 @@ test('every gated step of every stage reports what depends on its machine', () =
   assert.deepEqual(reporting, gated);
   assert.deepEqual(gated.map(({ kind }) => kind).sort(), [
     'canary',
+    'guests:apk-upgrade',
+    'guests:dnf-upgrade',
     'guests:restart',
     'guests:roll-back',
     'guests:shut-down',
+    'guests:update-app',
+    'guests:upgrade',
     'machines:apk-upgrade',
     'machines:close',
     'machines:dnf-upgrade',

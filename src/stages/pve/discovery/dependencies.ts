@@ -20,7 +20,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks, readFileServerDependencies } from './backup-servers.ts';
 import { listHaServices } from './ha-settled.ts';
-import { isGuestUp } from './live-guests.ts';
+import { isGuestUp, withStartedGuests } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
@@ -42,7 +42,7 @@ export async function readStorageDependencies(
   fresh?: ClusterState,
 ): Promise<Dependencies> {
   if (!machines.some((machine) => mayServeStorage(machine, context.getClusterState()))) return [];
-  const observed = fresh ?? (await refreshClusterState(context)).cluster;
+  const observed = await withStartedGuests(fresh ?? (await refreshClusterState(context)).cluster, context);
   const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
   const consumers: string[] = [];
   for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {

@@ -5,11 +5,12 @@
 import { runningContainersQuery, type GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
-import { runQuery, runQueries } from '../../../clients/core/query.ts';
+import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
 import { pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, type GuestFacts, type GuestKind } from '../../../model/guests/guest.ts';
 import { knownValue } from '../../../model/query-result.ts';
-import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { guestStateQuery } from '../clients/guest-state.ts';
@@ -32,6 +33,24 @@ export function readGuestState(node: string, vmid: number, kind: GuestKind, cont
 export async function isGuestUp(guest: Pick<GuestFacts, 'node' | 'vmid' | 'kind'>, context: RunContext): Promise<boolean> {
   const state = await readGuestState(guest.node, guest.vmid, guest.kind, context);
   return state.kind === 'here' && state.status.kind !== 'stopped';
+}
+
+/** Corrects the status of the guests that the run has started or moved, and that pvestatd still reports as stopped. */
+export async function withStartedGuests(cluster: ClusterState, context: RunContext): Promise<ClusterState> {
+  if (!cluster.guests.known) return cluster;
+  const { guests: moves, temporaryChanges } = context.state();
+  const started = new Set(moves.flatMap(({ vmid, end }) => (end === 'arrived' ? [vmid] : [])));
+  for (const vmid of listVmidsAwaitingStart(temporaryChanges)) started.delete(vmid);
+  const guests: GuestFacts[] = [];
+  for (const guest of cluster.guests.value)
+    guests.push(started.has(guest.vmid) && !mayGuestBeRunning(guest) ? await withLiveStatus(guest, context) : guest);
+  return { ...cluster, guests: knownValue(guests) };
+}
+
+async function withLiveStatus(guest: GuestFacts, context: RunContext): Promise<GuestFacts> {
+  const state = await tryQuery(getHostShell(context, guest.node), guestStateQuery(guest));
+  if (!state.known) return { ...guest, status: state };
+  return state.value.kind === 'here' ? { ...guest, status: knownValue(state.value.status) } : guest;
 }
 
 export interface NodeBootState {
