@@ -394,11 +394,17 @@ function describePatchedMachines(
 ): readonly string[] {
   if (rollback !== undefined) return [`${rollback.node} is rolled back to ${formatRollbackTarget(rollback)}`];
   if (manualNode !== undefined) return [`the maintenance of ${manualNode} has ended`];
-  if (machines.length === 0) return [nodesDone.some(isPartlyPatched) ? 'no node is fully patched' : 'nothing was patched'];
+  if (machines.length === 0) return [describeRunWithoutPatchedMachine(nodesDone)];
   const commandOnly = nodesDone.filter(ranOnlyUpdateCommand).map(({ node }) => node);
   const patched = machines.filter((machine) => !commandOnly.includes(machine));
   return [
     ...(patched.length === 0 ? [] : [`${rebootOnly === undefined ? 'patched' : 'rebooted'} ${patched.join(', ')}`]),
     ...(commandOnly.length === 0 ? [] : [`ran the update command of ${commandOnly.join(', ')}`]),
   ];
+}
+
+function describeRunWithoutPatchedMachine(outcomes: RunState['nodesDone']): string {
+  if (outcomes.some(isPartlyPatched)) return 'no node is fully patched';
+  // A machine that has failed may have received its packages.
+  return outcomes.some(({ failed }) => failed === true) ? 'no machine was patched successfully' : 'nothing was patched';
 }
