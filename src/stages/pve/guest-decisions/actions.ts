@@ -19,7 +19,7 @@ export type GuestAction =
   | { readonly kind: 'unlock'; readonly guest: GuestRef }
   | { readonly kind: 'request-ha-move'; readonly guest: GuestRef; readonly to: string }
   | { readonly kind: 'request-ha-state'; readonly guest: GuestRef; readonly state: string }
-  | { readonly kind: 'repeat-maintenance-request'; readonly node: string }
+  | { readonly kind: 'repeat-maintenance-request' | 'withdraw-maintenance-request'; readonly node: string }
   | { readonly kind: 'journal'; readonly event: RunEvent }
   | { readonly kind: 'save-log'; readonly move: GuestMove; readonly log: string }
   /** Reads the whole cluster state again. */

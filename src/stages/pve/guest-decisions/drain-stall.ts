@@ -24,7 +24,9 @@ export function watchForStall(
     kind: 'remember',
     update: { stall: { vmids, checkedAtMs: nowMs, hasWarned } },
   });
-  if (stall?.vmids !== vmids || listAwaitedOperations(situation).length > 0 || areAllStopping)
+  // Nor is a maintenance that waits for a server to be idle. The advice for a stall would be to force that server off.
+  const isHeld = phase === undefined && memory.maintenanceHold?.why !== undefined;
+  if (stall?.vmids !== vmids || listAwaitedOperations(situation).length > 0 || areAllStopping || isHeld)
     return once(situation, 'stall', () => [restartTimer(false)]);
   if (nowMs - stall.checkedAtMs < stallTimeoutMs) return undefined;
   const isDraining = phase === undefined;

@@ -21,6 +21,7 @@ import {
   describePendingHaMaintenance,
   findHaNode,
   listActiveHaMoves,
+  mustWatchServers,
   watchHaMaintenance,
 } from './ha-evacuation.ts';
 import { findGuestAbandonedByHa, findHaContainerStuckStopped, findHaGuestInErrorState } from './ha-failures.ts';
@@ -111,9 +112,9 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const upcoming = [...capacityMoves.map(({ guest }) => guest), ...queued];
   const waiting = describeDrainWait(drain, upcoming, autostart, situation);
   const queue = { guests: remaining, hasIdleGuests: idle.length + down.length > 0, hasFreeSlot, upcoming };
-  return (
-    watchForStall(step, [...remaining, ...down.map(({ guest }) => guest)], waiting.waitingFor, situation) ?? end({ ...waiting, queue })
-  );
+  // Polling stays at its shortest interval if the outcome has no queue and its progress changes in every round.
+  const outcome = mustWatchServers(node, situation) ? { ...waiting, progress: [situation.nowMs] } : { ...waiting, queue };
+  return watchForStall(step, [...remaining, ...down.map(({ guest }) => guest)], waiting.waitingFor, situation) ?? end(outcome);
 }
 
 /**
@@ -145,7 +146,7 @@ function describeDrainWait(
     ...slow.map((guest) => `${formatGuestTitle(guest)} may still be shutting down`),
     ...down.map(({ guest }) => `${formatGuestTitle(guest)} is stopped for a move, but locked (${guest.lock})`),
     ...work,
-    pendingMaintenance,
+    pendingMaintenance === undefined ? undefined : (situation.memory.maintenanceHold?.why ?? pendingMaintenance),
     autostart,
   ];
   return {

@@ -1,5 +1,6 @@
 /** Watches the HA manager move guests off a node in maintenance. */
 import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
+import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
@@ -8,7 +9,7 @@ import { buildNodeStepId, type DrainStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { explainWhyNotInHaMaintenance, hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
-import { once, requestPause, type GuestDecision } from './actions.ts';
+import { once, requestPause, warn, type GuestAction, type GuestDecision } from './actions.ts';
 import type { Situation } from './situation.ts';
 
 /** Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance. */
@@ -45,15 +46,45 @@ export function describePendingHaMaintenance(node: string, { run, observed }: Si
   return ha.known ? explainWhyNotInHaMaintenance(ha.value, node) : ha.why;
 }
 
-/** Repeats a request for maintenance that someone has withdrawn, and pauses the run after `deadlines.maintenance`. */
+/** Returns true if the HA manager has not read the run's request for maintenance yet, or if the request was dropped or withdrawn. */
+function isMaintenanceRequestUnread(node: string, { run, observed }: Situation): boolean {
+  return hasOwnHaMaintenance(node, run) && hasHaMaintenanceEnded(node, observed.cluster().cluster.ha);
+}
+
+/** Returns true while an unread request would restart an idle server. No cluster file changes when a client begins to use that server. */
+export function mustWatchServers(node: string, situation: Situation): boolean {
+  return isMaintenanceRequestUnread(node, situation) && situation.observed.maintenanceGate(node)?.kind === 'proceed';
+}
+
+/** An unread request stands only while the disruption gate agrees. */
+function reviewMaintenanceRequest(node: string, situation: Situation): readonly GuestAction[] {
+  const { maintenanceHold } = situation.memory;
+  const verdict = situation.observed.maintenanceGate(node);
+  if (verdict === undefined || verdict.kind === 'proceed') {
+    const repeat = { kind: 'repeat-maintenance-request', node } as const;
+    if (maintenanceHold?.why === undefined) return [repeat];
+    return [repeat, { kind: 'remember', update: { maintenanceHold: { atMs: situation.nowMs } } }];
+  }
+  const withdraw = { kind: 'withdraw-maintenance-request', node } as const;
+  const pause = createUnsafeRebootPause({ node, kind: 'maintenance-on' }, verdict);
+  if (verdict.kind === 'refuse') return [withdraw, requestPause(situation, pause)];
+  const why = `${pause.reason.headline}: ${verdict.why}`;
+  return [
+    withdraw,
+    { kind: 'remember', update: { maintenanceHold: { atMs: situation.nowMs, why } } },
+    ...(maintenanceHold?.why === undefined ? [warn(node, `the drain is waiting: ${why}`, verdict.fix)] : []),
+  ];
+}
+
+/** Repeats or withdraws an unread request for maintenance. Pauses the run after `deadlines.maintenance`, unless the gate is the cause. */
 export function watchHaMaintenance({ node }: DrainStep, situation: Situation): GuestDecision | undefined {
   const { config, memory, nowMs } = situation;
   const evidence = describePendingHaMaintenance(node, situation);
   if (evidence === undefined) return undefined;
   const { cluster } = situation.observed.cluster();
-  if (nowMs - memory.beganAtMs < minutesToMs(config.deadlines.maintenance))
-    return hasHaMaintenanceEnded(node, cluster.ha)
-      ? once(situation, 'maintenance', () => [{ kind: 'repeat-maintenance-request', node }])
+  if (nowMs - (memory.maintenanceHold?.atMs ?? memory.beganAtMs) < minutesToMs(config.deadlines.maintenance))
+    return isMaintenanceRequestUnread(node, situation)
+      ? once(situation, 'maintenance', () => reviewMaintenanceRequest(node, situation))
       : undefined;
   const state = findHaNode(node, cluster)?.state;
   const reason =

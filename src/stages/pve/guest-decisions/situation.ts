@@ -72,6 +72,11 @@ export interface Observation {
   logFiles(): readonly string[];
   /** The disruption gate's verdict on stopping or restarting the guest. */
   gate(guest: GuestFacts, cluster: ClusterState, circumstances: InterruptionCircumstances): MachineDowntimeVerdict;
+  /**
+   * The disruption gate's verdict on the restarts that the node's HA maintenance causes. It is `undefined` if the maintenance restarts no
+   * server, or if the gate has just agreed to a request that the HA manager is about to read.
+   */
+  maintenanceGate(node: string): MachineDowntimeVerdict | undefined;
   /** Why Proxmox VE would refuse to migrate the guest, by target node. `not-now` means that it is locked or has just moved. */
   migrationBlockers(guest: GuestFacts, cluster: ClusterState): Readonly<Record<string, readonly string[]>> | 'not-now';
   /** The last check before an operation. It is false if the run should pause, or if a hook ran, which makes the other facts stale. */
@@ -142,6 +147,8 @@ export interface StepMemory {
   readonly hasWarnedOfPause?: true;
   /** The guests that a drain was waiting for, and when it last looked for a reason. */
   readonly stall?: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean };
+  /** When the gate last objected to HA maintenance. `why` is set while it still does. */
+  readonly maintenanceHold?: { readonly atMs: number; readonly why?: string };
   readonly haProgress?: HaSettleProgress;
   readonly clusterReadAtMs?: number;
 }

@@ -100,6 +100,7 @@ function createReaders(round: Round): FactReaders {
     taskFailure: (_upid, task) => readTaskFailure(task, round),
     logFiles: () => context.runtime.ports.store.list(`runs/${context.state().run}`),
     gate: (guest, cluster, circumstances) => assessGuestRestart(guest, cluster, context, circumstances),
+    maintenanceGate: providedByStep,
     migrationBlockers: providedByStep,
     isCleared: async (guest, how) => !(await runHooksBeforeGuestOperation(guest, how, context)),
   };

@@ -54,6 +54,8 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       return requestHaServiceStateChange(getLocalShell(context), getHaServiceId(action.guest), action.state);
     case 'repeat-maintenance-request':
       return session.options.repeatMaintenanceRequest?.(action.node, context);
+    case 'withdraw-maintenance-request':
+      return session.options.withdrawMaintenanceRequest?.(action.node, context);
     case 'journal':
       return context.record(action.event);
     case 'save-log':

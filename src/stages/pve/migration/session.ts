@@ -22,6 +22,7 @@ export interface SessionOptions {
   /** Called when `qm` or `pct` has reported success, before the guest's state is verified. */
   onCommandSuccess?(move: GuestMove): void;
   repeatMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
+  withdrawMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
 }
 
 export interface Session {

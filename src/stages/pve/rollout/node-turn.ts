@@ -45,6 +45,7 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
 import { formatShortList } from '../../../model/text/format.ts';
+import { withdrawInheritedHaMaintenanceRequest } from '../steps/ha-maintenance.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
 import { waitForCephOfPatchedNodes } from '../steps/late-ceph-failures.ts';
@@ -68,8 +69,10 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     before = planned;
   } else {
     if (afterPause) await admitResumedSteps(node, before, context);
-    if (context.state().steps.get(buildNodeStepId(node, 'maintenance-on'))?.status === 'in-flight')
+    if (context.state().steps.get(buildNodeStepId(node, 'maintenance-on'))?.status === 'in-flight') {
+      await withdrawInheritedHaMaintenanceRequest(node, context);
       await waitForOtherNodes(node, context.getClusterState(), context);
+    }
     await restoreHaMaintenanceForDrain(node, context);
     await drainAgainBeforeUpgrade(node, before, context, afterPause);
   }

@@ -20,7 +20,7 @@ import {
   prefetchMigrationPreconditions,
 } from '../migration/precondition-cache.ts';
 import { beginRound, createSession, type Session } from '../migration/session.ts';
-import { repeatHaMaintenanceRequest } from './ha-maintenance.ts';
+import { assessPendingHaMaintenance, repeatHaMaintenanceRequest, withdrawHaMaintenanceRequest } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from './wait-for-checks.ts';
 
 const maxStateAgeMs = 60_000;
@@ -89,7 +89,9 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
       return listed;
     },
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
+    withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     readers: {
+      maintenanceGate: (node) => assessPendingHaMaintenance(node, context),
       migrationBlockers: (guest, cluster) => getMigrationBlockersByNode(guest, cluster, preconditions),
       isCleared: async (guest, how, cluster) => {
         await admitGuestsOfStep(step, cluster, context);

@@ -7,13 +7,16 @@ import { mayGuestBeRunning, getHaServiceId } from '../../../model/guests/guest.t
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
-import type { DisableHaMaintenanceStep, EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
+import { knownValue } from '../../../model/query-result.ts';
+import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
+import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
-import { listHaServices } from '../discovery/ha-settled.ts';
+import { hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
@@ -23,6 +26,7 @@ import { mayBeMissingQuorumVotes, repeatNodeChecks } from './wait-for-checks.ts'
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 import { identifyGuest } from '../guest-decisions/actions.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
+import { hasOwnHaMaintenance } from '../guest-decisions/ha-evacuation.ts';
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
@@ -137,8 +141,41 @@ async function sendMaintenanceRequest(node: string, wanted: 'enable' | 'disable'
 const maintenanceRetryMs = 60_000;
 
 export async function repeatHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
-  const { atMs = Number.NEGATIVE_INFINITY } = getLastMaintenanceRequests(context).get(node) ?? {};
-  if (context.runtime.ports.clock.elapsed() - atMs >= maintenanceRetryMs) await sendMaintenanceRequest(node, 'enable', context);
+  if (!wasRequestedWithin(node, maintenanceRetryMs, context)) await sendMaintenanceRequest(node, 'enable', context);
+}
+
+function wasRequestedWithin(node: string, ms: number, context: RunContext): boolean {
+  const last = getLastMaintenanceRequests(context).get(node);
+  return last?.wanted === 'enable' && context.runtime.ports.clock.elapsed() - last.atMs < ms;
+}
+
+/** The HA manager reads its whole queue in one round, so a request that it has not read yet is cancelled without any effect. */
+export async function withdrawHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
+  if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable') await sendMaintenanceRequest(node, 'disable', context);
+}
+
+/** A working HA master reads a request within this time, which is before a withdrawal could reach it. */
+const requestPickupMs = 10_000;
+
+/** Asks the disruption gate again, because a request can stay in the queue for minutes while the cluster has no HA master. */
+export async function assessPendingHaMaintenance(node: string, context: RunContext): Promise<MachineDowntimeVerdict | undefined> {
+  if (wasRequestedWithin(node, requestPickupMs, context)) return undefined;
+  const step = { id: buildNodeStepId(node, 'maintenance-on'), kind: 'maintenance-on', node, why: '' } as const;
+  const dependencies = await readDependenciesOfDisruptedGuests(step, context);
+  return dependencies.length === 0 ? undefined : assessMachineDowntime(dependencies);
+}
+
+/**
+ * Withdraws a request that an interrupted process may have left in the queue, if it would restart a server. The resumed step may wait for a
+ * long time before it sends its own, and nothing watches the server meanwhile. The step reports a cluster that does not answer.
+ */
+export async function withdrawInheritedHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
+  if (!hasOwnHaMaintenance(node, context.state()) || !hasHaMaintenanceEnded(node, context.getClusterState().ha)) return;
+  await catchTransientError(async () => {
+    const restartsServer = (await assessPendingHaMaintenance(node, context)) !== undefined;
+    if (restartsServer && hasHaMaintenanceEnded(node, knownValue(await readHaStatus(context))))
+      await withdrawHaMaintenanceRequest(node, context);
+  });
 }
 
 /**

@@ -180,6 +180,7 @@ export function buildDrainSituation(given: Given): Situation {
       status: ({ vmid }) =>
         reports(valueOrDefault((guests.find((one) => one.vmid === vmid) ?? neverAsked()).status, { kind: 'running' }))(),
       gate: () => ({ kind: 'proceed' }),
+      maintenanceGate: () => undefined,
       migrationBlockers: () => ({}),
       isCleared: () => true,
       autostart: () => undefined,

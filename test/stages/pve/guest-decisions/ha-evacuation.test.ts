@@ -25,6 +25,10 @@ const maintenance = (pve1: Partial<HaNodeFacts>, waitedMs = 0): Given => ({
   cluster: { ha: haWith([], { pve1 }) },
   memory: { beganAtMs: monotonicNowMs - waitedMs },
 });
+const gated = (kind: 'wait' | 'refuse'): Given => ({
+  ...maintenance({}),
+  facts: { maintenanceGate: () => ({ kind, why: 'busy', fix: 'wait' }) },
+});
 const requested = { maintenanceRequested: true };
 const reported = (state: string): string => `the HA manager reports pve1 as ${state}, and its local resource manager is in active mode`;
 const before = (...services: readonly string[]) => stepStarted('maintenance-on', 50, { services });
@@ -54,6 +58,22 @@ testDecisions([
     `pause maintenance.deadline: pve1 went offline while its guests were being moved | ${reported(state)} | find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume`,
   ]),
   ['repeats a request that was withdrawn', maintenance({}), 'once maintenance', 'repeat-maintenance-request node=pve1'],
+  [
+    'withdraws an unread request while a server is in use',
+    gated('wait'),
+    'once maintenance',
+    'withdraw-maintenance-request node=pve1',
+    'remember ...',
+    'warn ...',
+  ],
+  [
+    'withdraws it and pauses if waiting cannot help',
+    gated('refuse'),
+    'once maintenance',
+    'withdraw-maintenance-request node=pve1',
+    'pause reboot.unsafe: pve1 cannot enter HA maintenance, because HA would restart a container that is in use | busy | ...',
+  ],
+  ['leaves a request that the HA manager has read', { ...gated('wait'), cluster: { ha: haWith([], { pve1: requested }) } }, 'wait: ...'],
   [
     'the deadline only applies to the maintenance',
     { ...maintenance(inMaintenance, 60 * minuteMs), guests: [on('pve1', 102, underHa)] },
