@@ -38,6 +38,8 @@ export interface RunHistory {
 
 export interface AgentProcessStart {
   readonly atMs: number;
+  /** When the process exited or was killed. */
+  endedAtMs?: number;
   /** True if the timer started the process although a run may have been unfinished. */
   readonly isStartedByTimer: boolean;
   /** The ids that the operator passed with `--accept`. */

@@ -4,6 +4,7 @@ import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { defaultDebianServices } from '../hosts/node.ts';
 import { isListedForPatching } from './configuration.ts';
+import { beganTooLateToProtect, findPendingHaMoveRequest } from './ha-requests.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 
@@ -40,18 +41,23 @@ function findLostService({ inside, up, hangs, spec }: SimGuest): string | undefi
   return absent.length === 0 ? undefined : `runs without ${absent.join(', ')}`;
 }
 
-/** Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count. */
-export function checkNoClientWorkInterrupted({ facts, journal, world }: RunHistory): string | undefined {
+/**
+ * Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count, nor does work that began
+ * when the HA manager could no longer be kept from restarting its server.
+ */
+export function checkNoClientWorkInterrupted({ facts, journal, world, processes }: RunHistory): string | undefined {
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
-  // A guest's stop is logged right after the work that it interrupts.
-  const isCausedByOperator = (machine: string, index: number): boolean => {
+  const isExcused = (machine: string, beganAtMs: number | undefined, index: number): boolean => {
+    // A guest's stop is logged right after the work that it interrupts.
     const next = facts.slice(index).find(({ event }) => event.type !== 'cut-off');
-    if (next?.event.type !== 'guest.stopped') return false;
-    return world.guests.find(next.event.vmid)?.inside?.name === machine && stopsByOperator.has(next.index);
+    if (next?.event.type !== 'guest.stopped' || world.guests.find(next.event.vmid)?.inside?.name !== machine) return false;
+    if (stopsByOperator.has(next.index)) return true;
+    const request = next.event.cause === 'restart-migration' ? findPendingHaMoveRequest(facts, next.event.vmid, index) : undefined;
+    return request !== undefined && beganAtMs !== undefined && beganTooLateToProtect(beganAtMs, request, { world, processes });
   };
-  return findFirstViolation(facts, 'cut-off', ({ machine, what, why }, index) =>
+  return findFirstViolation(facts, 'cut-off', ({ machine, what, why, beganAtMs }, index) =>
     /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why) &&
-    !isCausedByOperator(machine, index)
+    !isExcused(machine, beganAtMs, index)
       ? `${what} was interrupted on ${machine}`
       : undefined,
   );

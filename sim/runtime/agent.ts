@@ -30,6 +30,8 @@ export interface SimAgentOptions<T> {
   readonly getSshPort?: (node: string) => number;
   /** Decides whether a normal exit is final. If it is not, the agent waits to be started again. */
   readonly isOver?: (value: T) => boolean;
+  /** Called when a process exits or is killed. */
+  readonly onEnd?: () => void;
   /** The agent restarts this long after its own node has booted. */
   readonly startsAfterBootMs?: number;
 }
@@ -93,6 +95,7 @@ export class SimAgent<T> {
       if (this.#instance !== instance) return;
       this.#instance = undefined;
       store.kill();
+      this.#options.onEnd?.();
       action();
     };
     main(ports, this.starts).then(
@@ -110,6 +113,7 @@ export class SimAgent<T> {
     this.#instance = undefined;
     instance?.shell.kill();
     instance?.store.kill();
+    if (instance !== undefined) this.#options.onEnd?.();
   }
 
   /** Kills the current process and prevents any restart. */

@@ -258,6 +258,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       away = ending.kind === 'leaving';
       return away ? await new Promise<never>(() => undefined) : ending;
     },
+    onEnd: () => {
+      const last = processes.at(-1);
+      if (last !== undefined) last.endedAtMs ??= clock.now();
+    },
     isOver: (ending) => {
       const policy = options.resumePolicy;
       if (policy !== undefined && ending.kind === 'abandoned' && isStartingOver) {

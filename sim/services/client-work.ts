@@ -10,7 +10,7 @@ export function startClientWork(world: Pick<SimEnvironment, 'timers' | 'log'>, n
       // A machine that is shutting down accepts no new connections.
       if (node.power !== 'up') return;
       if (task !== undefined) startBackupTask(world, node, task, of, forMs);
-      if (writer !== undefined) startFileWriter(world, node, { user: writer, file: of }, forMs);
+      if (writer !== undefined) startFileWriter(world, node, { user: writer, file: of, beganAtMs: world.timers.now() }, forMs);
     };
     if (afterMs === undefined) begin();
     else world.timers.after(afterMs, begin);
@@ -44,10 +44,12 @@ export function interruptClientWork(
   why: string,
 ): void {
   const lost = [
-    ...node.serving.writers.map(({ user, file }) => `${user} in ${file}`),
-    ...(who === 'all' ? node.backupTasks.map(({ type, id }) => `${type} of ${id}`) : []),
+    ...node.serving.writers.map(({ user, file, beganAtMs }) => ({ what: `${user} in ${file}`, beganAtMs })),
+    ...(who === 'all'
+      ? node.backupTasks.map(({ type, id, startedAtS }) => ({ what: `${type} of ${id}`, beganAtMs: startedAtS * 1000 }))
+      : []),
   ];
   node.serving.writers = [];
   if (who === 'all') node.backupTasks = [];
-  for (const what of lost) world.log.record({ type: 'cut-off', machine: node.name, what, why });
+  for (const work of lost) world.log.record({ type: 'cut-off', machine: node.name, ...work, why });
 }

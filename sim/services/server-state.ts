@@ -3,6 +3,7 @@
 export interface SimFileWriter {
   readonly user: string;
   readonly file: string;
+  readonly beganAtMs: number;
 }
 
 export class SimServerState {

@@ -85,6 +85,8 @@ export type WorldEvent =
     }
   | { readonly type: 'ha.maintenance'; readonly node: string; readonly on: boolean }
   | { readonly type: 'ha.master'; readonly node: string }
+  /** The HA manager has decided to move a guest. `request` is missing if nobody asked for that. */
+  | { readonly type: 'ha.move'; readonly vmid: number; readonly title: string; readonly request?: HaMoveRequest | undefined }
   /** `target` is the OSD or CRUSH bucket that has the flag, unless that is the bucket with the host's name. */
   | { readonly type: 'ceph.noout'; readonly host: string; readonly on: boolean; readonly target?: string }
   /** A command changed a Ceph daemon such as `osd.3`. `unsafe` is the reason why `ok-to-stop` would have refused that. */
@@ -114,7 +116,7 @@ export type WorldEvent =
   | { readonly type: 'update-command'; readonly machine: string; readonly job: string; readonly command: string }
   | { readonly type: 'door'; readonly machine: string; readonly door: string; readonly open: boolean }
   /** A client's work was interrupted because the machine went down. */
-  | { readonly type: 'cut-off'; readonly machine: string; readonly what: string; readonly why: string }
+  | { readonly type: 'cut-off'; readonly machine: string; readonly what: string; readonly why: string; readonly beganAtMs?: number }
   /** The text is only for people. Code that needs to know what the fault did reads the structured effect. */
   | { readonly type: 'fault'; readonly text: string; readonly effect?: FaultEffect };
 
@@ -181,6 +183,13 @@ export type GuestCommand = { readonly machine: string; readonly vmid: number; re
   | { readonly action: 'unlock'; readonly lock: string }
   | { readonly action: 'migrate'; readonly to: string }
 );
+
+/** A request that makes the HA manager move a guest. If it was repeated, `sentAtMs` is the time of the last one. */
+export interface HaMoveRequest {
+  readonly kind: 'move' | 'maintenance-on' | 'maintenance-off';
+  readonly sentAtMs: number;
+  readonly readAtMs: number;
+}
 
 /** `at` is the number of log entries before the command arrived. */
 export type TimedWorldCommand = WorldCommand & { readonly atMs: number; readonly at: number };
@@ -272,6 +281,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.node, text: `apt ended with ${event.exitCode} (${event.what})`, isPrinted: false };
     case 'ha.maintenance':
       return { subject: event.node, text: event.on ? 'in HA maintenance' : 'out of HA maintenance', isPrinted: true };
+    case 'ha.move':
+      return { subject: event.title, text: 'is to be moved by the HA manager', isPrinted: false };
     case 'ha.master':
       return { subject: event.node, text: 'is HA master', isPrinted: false };
     case 'rejections':

@@ -219,16 +219,18 @@ export class SimHaManager {
     const acceptedUntilMs = this.#world.timers.now() - this.#world.latencies.haAcceptMs;
     while (this.#commands[0] !== undefined && this.#commands[0].atMs <= acceptedUntilMs) {
       const command = this.#commands.shift();
-      if (command?.kind === 'move') this.services.requestMove(command.sid, command.node);
-      if (command?.kind === 'maintenance') this.#request(this.node(command.node), command.on);
+      if (command?.kind === 'move') this.services.requestMove(command.sid, command.node, command.atMs);
+      if (command?.kind === 'maintenance') this.#request(this.node(command.node), command.on, command.atMs);
     }
   }
 
   /** A maintenance request is accepted only for a node that is online or already in maintenance. Otherwise it is silently dropped. */
-  #request(node: SimHaNode, on: boolean): void {
+  #request(node: SimHaNode, on: boolean, sentAtMs: number): void {
+    if (node.requested === on && node.request !== undefined) node.request = { ...node.request, sentAtMs };
     if (node.requested === on || (on && node.status !== 'online')) return;
     node.requested = on;
     node.requestedAtMs = this.#world.timers.now();
+    node.request = { kind: on ? 'maintenance-on' : 'maintenance-off', sentAtMs, readAtMs: node.requestedAtMs };
   }
 
   #lrm(node: SimNode): void {

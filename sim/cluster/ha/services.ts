@@ -4,6 +4,7 @@ import type { SimGuest } from '../../guests/guest.ts';
 import type { SimHaNode, SimHaService } from './state.ts';
 import { SimMigration, type MigrationWorld } from '../../guests/migration.ts';
 import type { SimNode } from '../../hosts/node.ts';
+import type { HaMoveRequest } from '../../world/events.ts';
 
 /** The parts of the world that HA services depend on. */
 export interface HaWorld extends MigrationWorld {
@@ -77,14 +78,15 @@ export class SimHaServices {
   }
 
   /** Handles a request to move a service. It is ignored if the target node is not allowed. */
-  requestMove(sid: string, node: string): void {
+  requestMove(sid: string, node: string, sentAtMs: number): void {
     const service = this.find(sid);
     if (service === undefined || service.state !== 'started' || service.node === node) return;
     if (this.#nodes.get(node)?.status !== 'online' || !listAllowedHaNodes(service, this.#view).includes(node)) return;
-    this.#send(service, node);
+    const request = { kind: 'move', sentAtMs, readAtMs: this.#world.timers.now() } as const;
+    this.#send(service, node, request);
     // Services with a positive affinity to this one move with it.
     for (const partner of listAffinityPartners(service, 'positive', this.#view))
-      if (partner.state === 'started' && partner.node !== node) this.#send(partner, node);
+      if (partner.state === 'started' && partner.node !== node) this.#send(partner, node, request);
   }
 
   /**
@@ -200,11 +202,11 @@ export class SimHaServices {
       const target = chooseHaNode(service, this.#view);
       if (target !== undefined && this.#movingFrom(service.node) < (this.#world.spec.maxWorkers ?? workersPerNode)) {
         service.maintenanceNode ??= service.node;
-        this.#send(service, target);
+        this.#send(service, target, this.#findRequest(service.node, 'maintenance-on'));
       }
     } else if (home !== undefined && this.#shouldFailBack(service, home)) {
       service.maintenanceNode = undefined;
-      if (home !== service.node) this.#send(service, home);
+      if (home !== service.node) this.#send(service, home, this.#findRequest(home, 'maintenance-off'));
     } else if (!service.guest.up && service.work === 'none' && service.guest.lock === undefined && node.power === 'up') {
       node.unitJournals.set(lrmUnit, [...(node.unitJournals.get(lrmUnit) ?? []), `starting service ${service.sid}`]);
       this.#work(
@@ -268,7 +270,13 @@ export class SimHaServices {
     else this.#send(service, target);
   }
 
-  #send(service: SimHaService, target: string): void {
+  #findRequest(node: string, kind: HaMoveRequest['kind']): HaMoveRequest | undefined {
+    const request = this.#nodes.get(node)?.request;
+    return request?.kind === kind ? request : undefined;
+  }
+
+  #send(service: SimHaService, target: string, request?: HaMoveRequest): void {
+    this.#world.log.record({ type: 'ha.move', vmid: service.guest.vmid, title: service.guest.title, request });
     this.setState(service, service.guest.kind === 'qemu' ? 'migrate' : 'relocate', target);
     service.work = 'asked';
     service.uid = this.#uid();

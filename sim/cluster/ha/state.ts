@@ -1,5 +1,6 @@
 /** The state that the HA manager keeps about nodes and services. */
 import type { SimGuest } from '../../guests/guest.ts';
+import type { HaMoveRequest } from '../../world/events.ts';
 
 export interface SimHaNode {
   readonly name: string;
@@ -9,6 +10,8 @@ export interface SimHaNode {
   /** True if maintenance mode has been requested. */
   requested: boolean;
   requestedAtMs: number;
+  /** The request that gave `requested` its value. */
+  request?: HaMoveRequest;
   lrmMode: 'active' | 'maintenance' | 'reboot';
   lrmModeAtMs: number;
   /** True if the node shut down cleanly, so that it is not fenced. */

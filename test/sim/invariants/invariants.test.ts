@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WorldEvent } from '../../../sim/world/events.ts';
+import type { HaMoveRequest, WorldEvent } from '../../../sim/world/events.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { listBrokenInvariants } from '../../../sim/invariants/index.ts';
@@ -285,6 +285,82 @@ test("excuses a restart migration only if an operator's move or HA maintenance c
     true,
   );
 });
+
+interface LateWork {
+  readonly beganS: number;
+  readonly kind?: HaMoveRequest['kind'] | 'no request';
+  readonly readS?: number;
+  readonly jobS?: number;
+  /** When proxroll was running. */
+  readonly alive?: readonly (readonly [fromS: number, untilS: number])[];
+  readonly between?: WorldEvent;
+}
+
+const backupServer = { vmid: 101, title: 'ct 101' };
+const haRestart = { type: 'guest.stopped', ...backupServer, node: 'pve1', cause: 'restart-migration', why: 'restart migration' } as const;
+
+/** The request is sent at 100 s. */
+function isBlamedForLateWork({ beganS, kind = 'move', readS = 105, jobS, alive = [[0, 999]], between }: LateWork): boolean {
+  const spec: WorldSpec = {
+    ...threeNodeWorld,
+    guests: { 101: { name: 'pbs', kind: 'lxc', on: 'pve1', ha: {}, inside: {} } },
+    backupJobs: jobS === undefined ? [] : [{ storage: 'backups', afterMs: jobS * 1000 }],
+  };
+  const run = history({ spec });
+  const { log, beganMs } = run.world;
+  const at = (seconds: number): number => beganMs + seconds * 1000;
+  const request = kind === 'no request' ? undefined : { kind, sentAtMs: at(100), readAtMs: at(readS) };
+  log.record({ type: 'ha.move', ...backupServer, request });
+  if (between !== undefined) log.record(between);
+  log.record({ type: 'cut-off', machine: 'ct 101 (pbs)', what: 'backup of tank:vm/105', why: 'restart migration', beganAtMs: at(beganS) });
+  log.record(haRestart);
+  const processes = alive.map(([fromS, untilS]) => ({ atMs: at(fromS), endedAtMs: at(untilS), isStartedByTimer: false, config: {} }));
+  return checkNoClientWorkInterrupted({ ...run, processes }) !== undefined;
+}
+
+const unread = { kind: 'maintenance-on', readS: 220 } as const;
+const lateWork: readonly (readonly [verdict: 'excuses' | 'reports', when: string, work: LateWork])[] = [
+  ['excuses', 'while the request was on its way', { beganS: 98 }],
+  ['reports', 'before the request was on its way', { beganS: 97 }],
+  ['excuses', 'after the request to end maintenance', { beganS: 101, kind: 'maintenance-off', readS: 220 }],
+  ['reports', 'before the request to end maintenance', { beganS: 97, kind: 'maintenance-off' }],
+  ['reports', 'before the request to begin maintenance', { beganS: 97, kind: 'maintenance-on' }],
+  ['reports', 'before a move that nobody had requested', { beganS: 101, kind: 'no request' }],
+  ['reports', 'after the requested move had stopped the server once', { beganS: 150, between: haRestart }],
+  ['reports', 'on schedule after the request', { beganS: 110, jobS: 110 }],
+  ['excuses', 'after the request, at another time than the scheduled job', { beganS: 110, jobS: 600 }],
+  ['excuses', 'while a request for a move was unread', { beganS: 110, readS: 220 }],
+  ['reports', 'in time to withdraw an unread request for maintenance', { ...unread, beganS: 204 }],
+  ['excuses', 'too late to withdraw it', { ...unread, beganS: 205 }],
+  [
+    'excuses',
+    'while no process could withdraw it',
+    {
+      ...unread,
+      beganS: 110,
+      alive: [
+        [0, 102],
+        [205, 999],
+      ],
+    },
+  ],
+  [
+    'reports',
+    'before a process that could withdraw it had started',
+    {
+      ...unread,
+      beganS: 110,
+      alive: [
+        [0, 102],
+        [204, 999],
+      ],
+    },
+  ],
+];
+
+for (const [verdict, when, work] of lateWork)
+  test(`${verdict} the HA manager's restart of a server whose backup began ${when}`, () =>
+    assert.equal(isBlamedForLateWork(work), verdict === 'reports'));
 
 test('a healthy run violates no invariant', () => {
   const well: readonly WorldEvent[] = [
