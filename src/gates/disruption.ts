@@ -24,6 +24,8 @@ type ProvidedService =
   /** Ceph daemons are about to stop. `daemons` names them, and `safety` is the answer of Ceph's `ok-to-stop` command. */
   | { readonly kind: 'ceph'; readonly daemons: string; readonly safety: CephStopSafety }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
+  /** The HA manager would restart the backup server after a job has begun. `job` describes that job and when it starts. */
+  | { readonly kind: 'scheduled-job'; readonly job: string }
   /** `writers` names the clients that have a file open for writing. */
   | { readonly kind: 'file-server'; readonly writers: readonly string[] }
   /** The machine is a backup or file server. `activities` describes the tasks and clients that are using it. */
@@ -115,6 +117,8 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       const why = `its backup server is running ${pluralize(dependency.runningTasks, 'task')}`;
       return [{ why, fix: 'wait until the backup server is idle', transient: true }];
     }
+    case 'scheduled-job':
+      return [{ why: dependency.job, fix: 'wait until the backup server is idle', transient: true }];
     case 'file-server': {
       if (dependency.writers.length === 0) return [];
       const why = `files on it are open for writing, by ${formatShortList([...new Set(dependency.writers)])}`;

@@ -33,6 +33,7 @@ import { startUpdateJobCommand, updateJobStateQuery } from '../../src/stages/os-
 import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
 import { glusterBricksQuery } from '../../src/stages/pve/clients/redundancy/glusterfs.ts';
 import { scheduleReplicationNow } from '../../src/stages/pve/clients/replication.ts';
+import { pbsApiGetCommand } from '../../src/clients/proxmox/backup-server.ts';
 import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
@@ -122,6 +123,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   readKernelCommandLine: [],
   buildKexecLoadCommand: [(word) => quickBoot.buildKexecLoadCommand(word, 'root=x', '0')],
   setHaSchedulerOptions: [(word) => setHaSchedulerOptions(at, word)],
+  pbsApiGetCommand: [pbsApiGetCommand],
   pbsActiveOperationCountQuery: [datastores.pbsActiveOperationCountQuery],
   takeDatastoreOfflineCommand: [
     (word) => datastores.takeDatastoreOfflineCommand(word, 'x'),

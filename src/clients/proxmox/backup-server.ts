@@ -1,7 +1,8 @@
-/** Lists the tasks of Proxmox Backup Server, on a node or on a separate machine. They do not appear in Proxmox VE's task list. */
+/** Lists the tasks and jobs of Proxmox Backup Server, on a node or on a separate machine. Proxmox VE's own lists do not have them. */
 import { z } from 'zod';
 import type { BackupServerTask } from '../../model/cluster/task.ts';
-import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
+import type { ShellCommand } from '../../ports/shell.ts';
+import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
 
@@ -33,3 +34,44 @@ export const backupServerTasksQuery: Query<readonly BackupServerTask[]> = jsonQu
       .filter(({ endtime, worker_type }) => endtime === undefined && !interruptibleTaskTypes.test(worker_type))
       .map(({ starttime, worker_type, worker_id, user }) => ({ type: worker_type, id: worker_id ?? '', user, startedAtS: starttime })),
 );
+
+export function pbsApiGetCommand(path: string): ShellCommand {
+  return readOnlyCommand(
+    commandTimeoutsMs.guestTool,
+    'proxmox-backup-debug',
+    'api',
+    'get',
+    assertNotCliOption(path),
+    '--output-format',
+    'json',
+  );
+}
+
+export interface ScheduledStorageServerJob {
+  /** A description of the job, such as `verification of tank`. */
+  readonly what: string;
+  readonly atMs: number;
+}
+
+const jobsSchema = z.array(
+  z.object({
+    store: optionalJsonField(z.string()),
+    'next-run': optionalJsonField(lenientNumberSchema),
+    disable: optionalJsonField(z.boolean()),
+  }),
+);
+
+function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledStorageServerJob[]> {
+  return jsonQuery(pbsApiGetCommand(path), jobsSchema, (jobs) =>
+    jobs.flatMap(({ store = '', disable, 'next-run': atS }) =>
+      atS === undefined || disable === true ? [] : [{ what: `${jobType} of ${store}`, atMs: atS * 1000 }],
+    ),
+  );
+}
+
+export const pbsScheduledJobsQueries = {
+  collections: scheduledJobsQuery('/admin/gc', 'garbage collection'),
+  verifications: scheduledJobsQuery('/admin/verify', 'verification'),
+  prunings: scheduledJobsQuery('/admin/prune', 'pruning'),
+  syncs: scheduledJobsQuery('/admin/sync', 'sync'),
+};

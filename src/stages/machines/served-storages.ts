@@ -1,5 +1,5 @@
 /** Finds the cluster's storages that a machine serves, and the guest backups that are written to them. */
-import type { ScheduledStorageServerJob } from './clients/pbs.ts';
+import type { ScheduledStorageServerJob } from '../../clients/proxmox/backup-server.ts';
 import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
 import { runQueries } from '../../clients/core/query.ts';

@@ -3,7 +3,7 @@
  * offline for patching.
  */
 import { mutatingCommand, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
-import { backupServerTasksQuery } from '../../clients/proxmox/backup-server.ts';
+import { backupServerTasksQuery, pbsScheduledJobsQueries, type ScheduledStorageServerJob } from '../../clients/proxmox/backup-server.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
 import { runQuery, runQueryList, runQueries } from '../../clients/core/query.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
@@ -17,10 +17,8 @@ import {
   pbsActiveOperationCountQuery,
   takeDatastoreOfflineCommand,
   isDatastoreTakenOfflineByProxroll,
-  pbsScheduledJobsQueries,
   bringDatastoreOnlineCommand,
   pbsDatastoresQuery,
-  type ScheduledStorageServerJob,
 } from './clients/pbs.ts';
 import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clients/disks.ts';
 import {

@@ -17,7 +17,7 @@ ha: { master: pve3, rules: [{ services: ['ct:110'], nodes: [pve1, pve2, pve3], p
 config: { machines: { backup: { kind: pbs, vmid: 110, name: pbs } }, deadlines: { maintenance: 5 } }
 do:
   - { when: pve/pve2/maintenance-on started, node: pve3, does: power-cycles }
-  - { when: +1500ms after pve/pve2/maintenance-on started, kill: agent, restart-after: 20s }
+  - { when: +2200ms after pve/pve2/maintenance-on started, kill: agent, restart-after: 20s }
 expect:
   run: finished
   nodes: { pve2: { reboots: 1, packages-pending: 0, maintenance: false } }

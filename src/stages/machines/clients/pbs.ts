@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { backupServerPackage } from '../../../clients/proxmox/backup-server.ts';
+import { backupServerPackage, pbsApiGetCommand } from '../../../clients/proxmox/backup-server.ts';
 import { lenientNumberSchema, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
 import { matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 
@@ -65,13 +65,10 @@ export function bringDatastoreOnlineCommand(store: string): ShellCommand {
 }
 
 /** Calls the PBS API locally as root. Source: `man proxmox-backup-debug`. */
-function apiGetCommand(path: string): ShellCommand {
-  return readOnlyCommand(commandTimeoutsMs.guestTool, 'proxmox-backup-debug', 'api', 'get', path, ...jsonOutputArgs);
-}
 
 /** Lists the datastores that are mounted and report no error. */
 export const pbsUsableDatastoresQuery: Query<readonly string[]> = jsonQuery(
-  apiGetCommand('/status/datastore-usage'),
+  pbsApiGetCommand('/status/datastore-usage'),
   z.array(z.object({ store: z.string(), error: optionalJsonField(z.string()), 'mount-status': optionalJsonField(z.string()) })),
   (stores) =>
     stores
@@ -83,7 +80,7 @@ export const pbsUsableDatastoresQuery: Query<readonly string[]> = jsonQuery(
 /** Counts the active reads and writes on a datastore, including those of clients that have no task, such as a mounted backup. */
 export function pbsActiveOperationCountQuery(store: string): Query<number> {
   return jsonQuery(
-    apiGetCommand(`/admin/datastore/${store}/active-operations`),
+    pbsApiGetCommand(`/admin/datastore/${store}/active-operations`),
     z.object({ read: lenientNumberSchema, write: lenientNumberSchema }),
     ({ read, write }) => read + write,
   );
@@ -99,7 +96,7 @@ export interface PbsDaemonVersion {
  * until its tasks have ended. Only the API reports the running version.
  */
 export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
-  apiGetCommand('/nodes/localhost/apt/versions'),
+  pbsApiGetCommand('/nodes/localhost/apt/versions'),
   z.array(
     z.object({
       Package: z.string(),
@@ -126,32 +123,3 @@ export const pbsFingerprintQuery: Query<string> = textQuery(
     return fingerprint;
   },
 );
-
-export interface ScheduledStorageServerJob {
-  /** A description of the job, such as `verification of tank`. */
-  readonly what: string;
-  readonly atMs: number;
-}
-
-const jobsSchema = z.array(
-  z.object({
-    store: optionalJsonField(z.string()),
-    'next-run': optionalJsonField(lenientNumberSchema),
-    disable: optionalJsonField(z.boolean()),
-  }),
-);
-
-function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledStorageServerJob[]> {
-  return jsonQuery(apiGetCommand(path), jobsSchema, (jobs) =>
-    jobs.flatMap(({ store = '', disable, 'next-run': atS }) =>
-      atS === undefined || disable === true ? [] : [{ what: `${jobType} of ${store}`, atMs: atS * 1000 }],
-    ),
-  );
-}
-
-export const pbsScheduledJobsQueries = {
-  collections: scheduledJobsQuery('/admin/gc', 'garbage collection'),
-  verifications: scheduledJobsQuery('/admin/verify', 'verification'),
-  prunings: scheduledJobsQuery('/admin/prune', 'pruning'),
-  syncs: scheduledJobsQuery('/admin/sync', 'sync'),
-};

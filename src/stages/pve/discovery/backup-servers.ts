@@ -2,11 +2,16 @@
  * Reads the work of backup servers and NAS that run inside guests. A guest is only queried if draining its node would restart it, because a
  * live migration does not interrupt its work.
  */
-import { backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
-import { tryQuery } from '../../../clients/core/query.ts';
+import { backupServerTasksQuery, pbsScheduledJobsQueries } from '../../../clients/proxmox/backup-server.ts';
+import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
+import { backupJobsQuery } from '../../../clients/proxmox/pvesh.ts';
+import { runQueries, tryQuery } from '../../../clients/core/query.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
+import { formatDuration } from '../../../model/text/format.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
@@ -31,6 +36,34 @@ export async function readBackupServerTasks(
   if (!isInterruptedServer('pbs', guest, cluster, runtime)) return {};
   const host = getGuestCommandTarget(guest, cluster, runtime.config);
   return { serverTasks: await tryQuery({ shell: runtime.ports.shell, host }, backupServerTasksQuery) };
+}
+
+/** The HA manager restarts a container up to a minute after the request, and the container needs time to start again. */
+const haRestartMs = 2 * 60_000;
+
+/** Reads the jobs that would begin on a backup server between a request to the HA manager and the restart that follows it. */
+export async function readImminentJobs(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const { runtime } = context;
+  if (!isInterruptedServer('pbs', guest, cluster, runtime) || chooseEvacuationMethod(guest, cluster, runtime.config) !== 'ha-manager')
+    return [];
+  const nowMs = runtime.ports.clock.now();
+  const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
+  const { addresses, ...own } = await runQueries(target, { addresses: globalIpAddressesQuery, ...pbsScheduledJobsQueries });
+  const served = listStoragesServedByMachine({ ...guestToMachineIdentity(guest), addresses: valueOrDefault(addresses, []) }, cluster);
+  const backups = served.length === 0 ? knownValue([]) : await tryQuery(getLocalShell(context), backupJobsQuery);
+  if (!backups.known) return [backups];
+  const jobs = [
+    // Older releases cannot list every kind of job, so failed queries are ignored.
+    ...Object.values(own).flatMap((result) => valueOrDefault(result, [])),
+    ...backups.value.flatMap(({ storage, atMs }) => (served.includes(storage) ? [{ what: `backup of guests to ${storage}`, atMs }] : [])),
+  ];
+  return jobs
+    .filter(({ atMs }) => atMs > nowMs && atMs - nowMs < haRestartMs)
+    .map(({ what, atMs }) => knownValue({ kind: 'scheduled-job', job: `${what} starts in ${formatDuration(atMs - nowMs)}` }));
 }
 
 /** Reads who is writing to a NAS over SMB. The nodes do not count, because the guests whose disks they write are a dependency of their own. */

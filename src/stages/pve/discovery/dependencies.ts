@@ -18,7 +18,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import { readBackupServerTasks, readFileServerDependencies } from './backup-servers.ts';
+import { readBackupServerTasks, readFileServerDependencies, readImminentJobs } from './backup-servers.ts';
 import { listHaServices } from './ha-settled.ts';
 import { isGuestUp, withStartedGuests } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
@@ -189,10 +189,14 @@ async function readGuestDependencies(
 }
 
 /** Reads the backups and file transfers that the guest is serving. */
-async function readClientWork(guest: GuestFacts, cluster: ClusterState, { runtime }: RunContext): Promise<Dependencies> {
+async function readClientWork(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<Dependencies> {
+  const { runtime } = context;
+  // The schedule is read first, so that a job that begins between the two queries is seen by one of them.
+  const jobs = await readImminentJobs(guest, cluster, context);
   const { serverTasks } = await readBackupServerTasks(guest, cluster, runtime);
   const backups = serverTasks === undefined ? [] : [serverTasks];
   return [
+    ...jobs,
     ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): MachineDependency => ({ kind: 'backup-server', runningTasks: length }))),
     ...(await readFileServerDependencies(guest, cluster, runtime)),
   ];

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pbsScheduledJobsQueries } from '../../../../src/clients/proxmox/backup-server.ts';
 import {
   takeDatastoreOfflineCommand,
   pbsDaemonVersionQuery,
   pbsFingerprintQuery,
   isDatastoreTakenOfflineByProxroll,
-  pbsScheduledJobsQueries,
   pbsDatastoresQuery,
   pbsUsableDatastoresQuery,
 } from '../../../../src/stages/machines/clients/pbs.ts';
