@@ -35,6 +35,7 @@ export const backupServerTasksQuery: Query<readonly BackupServerTask[]> = jsonQu
       .map(({ starttime, worker_type, worker_id, user }) => ({ type: worker_type, id: worker_id ?? '', user, startedAtS: starttime })),
 );
 
+/** Calls the PBS API locally as root. Source: `man proxmox-backup-debug`. */
 export function pbsApiGetCommand(path: string): ShellCommand {
   return readOnlyCommand(
     commandTimeoutsMs.guestTool,

@@ -64,8 +64,6 @@ export function bringDatastoreOnlineCommand(store: string): ShellCommand {
   );
 }
 
-/** Calls the PBS API locally as root. Source: `man proxmox-backup-debug`. */
-
 /** Lists the datastores that are mounted and report no error. */
 export const pbsUsableDatastoresQuery: Query<readonly string[]> = jsonQuery(
   pbsApiGetCommand('/status/datastore-usage'),
