@@ -30,7 +30,8 @@ for (const [kind, progress, restoresService, expected] of [
   ['maintenance-off', 'not-started', true, 'pause gate'],
   ['maintenance-off', 'started', true, 'none gate'],
   ['return', 'under-way', true, 'none'],
-  ['guests:upgrade', 'not-started', false, 'pause-and-cancel window'],
+  ['guests:snapshot', 'not-started', false, 'pause-and-cancel window'],
+  ['guests:upgrade', 'not-started', false, 'pause-and-cancel window gate'],
   ['guests:restart', 'not-started', false, 'pause-and-cancel window gate'],
   ['guests:roll-back', 'not-started', true, 'pause gate'],
 ] as const)
