@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaNodeFacts, HaServiceFacts } from '../../../../src/model/cluster/cluster-state.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
-import { describeActiveHaMoves, describePendingHaContainerStart } from '../../../../src/stages/pve/guest-decisions/ha-evacuation.ts';
+import {
+  describeActiveHaMoves,
+  describePendingHaContainerStart,
+  mustWatchServers,
+} from '../../../../src/stages/pve/guest-decisions/ha-evacuation.ts';
 import { service } from '../../../builders.ts';
 import {
   buildDrainSituation,
@@ -29,6 +33,12 @@ const gated = (kind: 'wait' | 'refuse'): Given => ({
   ...maintenance({}),
   facts: { maintenanceGate: () => ({ kind, why: 'busy', fix: 'wait' }) },
 });
+const idle: Given = { ...maintenance({}), facts: { maintenanceGate: () => ({ kind: 'proceed' }) } };
+const held = (given: Given): Given => ({
+  ...given,
+  memory: { beganAtMs: monotonicNowMs - 60 * minuteMs, maintenanceHold: { atMs: monotonicNowMs - minuteMs, why: 'busy' } },
+});
+const inUse = 'pve1 cannot enter HA maintenance, because HA would restart a container that is in use: busy';
 const requested = { maintenanceRequested: true };
 const reported = (state: string): string => `the HA manager reports pve1 as ${state}, and its local resource manager is in active mode`;
 const before = (...services: readonly string[]) => stepStarted('maintenance-on', 50, { services });
@@ -63,8 +73,23 @@ testDecisions([
     gated('wait'),
     'once maintenance',
     'withdraw-maintenance-request node=pve1',
-    'remember ...',
-    'warn ...',
+    `remember maintenanceHold={atMs:${monotonicNowMs},why:${inUse}}`,
+    `warn pve1: the drain is waiting: ${inUse} | wait`,
+  ],
+  [
+    'warns only once, and does not count that wait against the deadline',
+    held(gated('wait')),
+    'once maintenance',
+    'withdraw-maintenance-request node=pve1',
+    `remember maintenanceHold={atMs:${monotonicNowMs},why:${inUse}}`,
+  ],
+  ['repeats the request while the server is idle', idle, 'once maintenance', 'repeat-maintenance-request node=pve1'],
+  [
+    'restarts the deadline once the server is idle again',
+    held(idle),
+    'once maintenance',
+    'repeat-maintenance-request node=pve1',
+    `remember maintenanceHold={atMs:${monotonicNowMs}}`,
   ],
   [
     'withdraws it and pauses if waiting cannot help',
@@ -141,3 +166,9 @@ const containers: readonly (readonly [title: string, given: Given, isAwaited: bo
 for (const [title, given, isAwaited, direction] of containers)
   test(`the start of ${title} is ${isAwaited ? '' : 'not '}awaited`, () =>
     assert.equal(describePendingHaContainerStart('pve1', buildDrainSituation(given), direction) !== undefined, isAwaited));
+
+test('servers are watched only while an unread request would restart an idle one', () => {
+  const read: Given = { ...idle, cluster: { ha: haWith([], { pve1: requested }) } };
+  const verdicts = [idle, read, gated('wait'), maintenance({})].map((given) => mustWatchServers('pve1', buildDrainSituation(given)));
+  assert.deepEqual(verdicts, [true, false, false, false]);
+});
