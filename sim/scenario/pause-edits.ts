@@ -12,8 +12,9 @@ const hookProgram = '/usr/local/sbin/added-hook';
 export function editConfigDuringPause(edit: PauseEdit, config: RawConfig, { world, agent }: FaultContext): RawConfig {
   if (edit === 'guest-policy') {
     const guests = (config['guests'] ?? {}) as { readonly by_vmid?: RawConfig; readonly policy?: RawConfig };
-    // Every other guest is now shut down with its node. Storage servers keep their policy, because their consumers would block the run.
-    const changed = world.guests.all.filter(({ vmid }) => vmid % 2 === 0 && world.storages.all.every(({ servedBy }) => servedBy !== vmid));
+    // Every other guest is now shut down with its node. Storage servers and routers keep their policy, or no run could finish.
+    const needed = [...world.storages.all.map(({ servedBy }) => servedBy), ...(world.spec.routes ?? []).map(({ through }) => through)];
+    const changed = world.guests.all.filter(({ vmid }) => vmid % 2 === 0 && !needed.includes(vmid));
     const policies = Object.fromEntries(changed.map(({ vmid }) => [vmid, 'shutdown']));
     const key = guests.policy === undefined ? 'by_vmid' : 'policy';
     return { ...config, guests: { ...guests, [key]: { ...guests[key], ...policies } } };
