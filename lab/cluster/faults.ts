@@ -1,4 +1,6 @@
 /** These functions inject faults into a real host. They also inform the simulated cluster if it cannot detect the fault by itself. */
+import { rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { World } from '../../sim/world/world.ts';
 import type { LabNode } from './lab-cluster.ts';
 
@@ -31,4 +33,16 @@ export function setRebootDelay({ host }: LabNode, ms: number): void {
 /** Makes the node stay off after its next reboot, until `restoreNodePower` is called. */
 export function stayOffAfterReboot({ host }: LabNode): void {
   host.returns = { kind: 'never' };
+}
+
+/**
+ * Keeps apt on the node from exiting after it has installed its packages.
+ *
+ * @returns A function that lets apt exit.
+ */
+export async function holdBackEndOfUpgrade({ host }: LabNode): Promise<() => Promise<void>> {
+  const hook = '/etc/apt/apt.conf.d/99proxroll-lab-hold';
+  const path = join(host.root, hook);
+  await writeFile(path, `DPkg::Post-Invoke { "while [ -e ${hook} ]; do sleep 1; done"; };\n`);
+  return () => rm(path);
 }

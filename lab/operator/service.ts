@@ -1,5 +1,5 @@
 /** This file starts the proxroll service and follows it to its end, across the reboot of its own node. */
-import { getFirstNodeAddress, runAsOperator } from './terminal.ts';
+import { runAsOperator } from './terminal.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 
@@ -30,7 +30,7 @@ export async function runServiceToEnd(cluster: LabCluster): Promise<ServiceResul
 }
 
 /** Waits until both the service and the resume service are idle. */
-export async function waitForServiceEnd(cluster: LabCluster): Promise<ServiceResult> {
+export async function waitForServiceEnd(cluster: LabCluster, node = 'pve1'): Promise<ServiceResult> {
   let memoryMib = 0;
   let lastActiveMs = Date.now();
   const probe = `pid=$(systemctl show --property=MainPID --value proxroll.service)
@@ -40,7 +40,7 @@ if [ "$pid" != 0 ]; then ${peakMemoryScript}; else echo "jobs $(systemctl list-j
     runDeadlineMs,
     async () => {
       // ssh fails with exit code 255 while the node reboots.
-      const { exitCode, stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), probe, 60_000);
+      const { exitCode, stdout } = await cluster.ssh.try(cluster.node(node).address, probe, 60_000);
       memoryMib = Math.max(memoryMib, parsePeakMemoryMib(stdout));
       // Neither a reboot nor a timeout on a busy machine means that the service is idle.
       const idle = exitCode !== 255 && exitCode !== 124 && stdout.startsWith('jobs 0\n');

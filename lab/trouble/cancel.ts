@@ -2,10 +2,8 @@
  * In the `cancel` proof, pve3 loses power while pve2 is being upgraded, so the run has to wait before it reboots pve2. The operator cancels
  * the run during that wait, and pve3 then comes back. Nothing prevents the reboot any more, except for the cancellation.
  */
-import { rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
-import { cutNodePower, restoreNodePower } from '../cluster/faults.ts';
+import { cutNodePower, holdBackEndOfUpgrade, restoreNodePower } from '../cluster/faults.ts';
 import { pollUntil } from '../hosts/ssh.ts';
 import { startService } from '../operator/resume.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
@@ -29,7 +27,8 @@ export async function proveCancel(plan: FaultProofOptions): Promise<readonly Ver
   const lost = cluster.node('pve3');
   // A node on hold receives no guests.
   await runAsOperatorOrThrow(cluster, 'proxroll hold pve3');
-  const finishUpgrade = await holdBackEndOfUpgrade(fixture, 'pve2');
+  // The outage must be in place before the run gets to the reboot, however fast the machine is.
+  const finishUpgrade = await holdBackEndOfUpgrade(cluster.node('pve2'));
   const startedMs = Date.now();
   await startService(cluster);
   await waitForJournalEvent(carrier, 'the upgrade of pve2', 10 * 60_000, matchStepStarted('pve/pve2/upgrade'));
@@ -69,18 +68,6 @@ export async function proveCancel(plan: FaultProofOptions): Promise<readonly Ver
     ),
     ...(await verifyClusterBackInService(fixture, evidence, [outage])),
   ];
-}
-
-/**
- * Keeps apt on the node from exiting, so that the outage is in place before the run gets to the reboot, however fast the machine is.
- *
- * @returns A function that lets apt exit.
- */
-async function holdBackEndOfUpgrade({ cluster }: ClusterFixture, node: string): Promise<() => Promise<void>> {
-  const hook = '/etc/apt/apt.conf.d/99proxroll-lab-hold';
-  const path = join(cluster.node(node).host.root, hook);
-  await writeFile(path, `DPkg::Post-Invoke { "while [ -e ${hook} ]; do sleep 1; done"; };\n`);
-  return () => rm(path);
 }
 
 /** Without this, the proof would also pass if the run had made no temporary change that it has to undo. */

@@ -44,6 +44,11 @@ export const faultProofs: readonly FaultProof[] = [
     prove: async () => (await import('./cancel.ts')).proveCancel,
   },
   {
+    name: 'lost-node',
+    title: 'the local node is lost during a run, and another node takes over',
+    prove: async () => (await import('./lost-node.ts')).proveLostNode,
+  },
+  {
     name: 'bad-input',
     title: 'wrong configuration, unknown host key, stopped sshd, failing package, holds and pauses',
     prove: async () => (await import('./bad-input.ts')).proveBadInput,
