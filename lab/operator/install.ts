@@ -1,7 +1,8 @@
-/** This file installs proxroll on the first node, creates its ssh account on all nodes, and publishes upgrades. */
+/** This file installs proxroll on the first node, creates its ssh account on the others, and publishes upgrades. */
 import { cp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { getFirstNodeAddress, runAsOperatorOrThrow } from './terminal.ts';
+import { readTasks } from '../../test/docs/task-blocks.ts';
+import { runAsOperatorOrThrow } from './terminal.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 
 export interface InstallOptions {
@@ -46,17 +47,12 @@ export async function installPackage(cluster: LabCluster, deb: string, node: str
   );
 }
 
-/** Creates the account on every node with the sudo rules that proxroll prints, and disables root logins for everyone except the lab. */
+/** Creates the account on the other nodes with the commands of the manual, and disables root logins for everyone except the lab. */
 async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
-  const sudoers = await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll config sudoers');
-  const key = await cluster.ssh.run(getFirstNodeAddress(cluster), 'cat /root/.ssh/id_rsa.pub');
+  const recipe = readSshUserRecipe();
+  for (const { name } of cluster.nodes.slice(1))
+    for (const line of recipe) await runAsOperatorOrThrow(cluster, line.replaceAll('pve2', name).replaceAll(/proxroll(?! config)/g, user));
   for (const { address, host } of cluster.nodes) {
-    await cluster.ssh.run(
-      address,
-      `useradd --create-home --shell /bin/bash ${user} && install -d -m 700 -o ${user} -g ${user} /home/${user}/.ssh`,
-    );
-    await writeFile(join(host.root, `home/${user}/.ssh/authorized_keys`), key);
-    await writeFile(join(host.root, 'etc/sudoers.d/proxroll'), sudoers, { mode: 0o440 });
     await writeFile(join(host.root, 'etc/ssh/sshd_config.d/lab.conf'), 'Match Address 10.99.0.1\n  PermitRootLogin yes\nMatch all\n');
     // sshd briefly refuses connections after a reload, whereas a restart returns only when it is listening again.
     await cluster.ssh.run(
@@ -65,6 +61,16 @@ async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
     );
     console.log(await cluster.ssh.run(address, 'visudo -c'));
   }
+}
+
+/** Returns the commands that create the user `proxroll` on pve2. */
+function readSshUserRecipe(): readonly string[] {
+  const task = 'Log in as a user other than root';
+  const recipe = readTasks()
+    .get(task)
+    ?.find((block) => block.kind === 'commands');
+  if (recipe === undefined) throw new Error(`docs/tasks.md has no commands under "${task}"`);
+  return recipe.lines;
 }
 
 /** Publishes the new release and refreshes the package lists on every node, as pve-daily-update does each night. */

@@ -9,29 +9,7 @@ import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { World } from '../../sim/world/world.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
-
-export type Block = { readonly kind: 'config'; readonly text: string } | { readonly kind: 'commands'; readonly lines: readonly string[] };
-
-/** Maps the title of each task to its configurations and its groups of commands, in the order of the page. */
-export function readTasks(): ReadonlyMap<string, readonly Block[]> {
-  const [, ...sections] = readRepositoryFile('docs/tasks.md').split(/^## /m);
-  return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), listBlocks(section)]));
-}
-
-function listBlocks(section: string): readonly Block[] {
-  return [...section.matchAll(/^```(\w*)\n([^`]*)^```|^((?: {4}.*\n)+)/gm)].map(([, language, text = '', commands]): Block => {
-    if (commands !== undefined)
-      return {
-        kind: 'commands',
-        lines: commands
-          .trimEnd()
-          .split('\n')
-          .map((line) => line.replace(/ +# .*/, '').trim()),
-      };
-    assert.equal(language, 'yaml');
-    return { kind: 'config', text };
-  });
-}
+import type { Block } from './task-blocks.ts';
 
 interface CommandOutcome {
   readonly exit: number;

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { World } from '../../sim/world/world.ts';
 import { skipUnlessInstalled } from '../required-programs.ts';
-import { readTasks, TaskReader, type Block, type ClusterSetup } from './task-reader.ts';
+import { readTasks, type Block } from './task-blocks.ts';
+import { TaskReader, type ClusterSetup } from './task-reader.ts';
 
 const tasks = readTasks();
 const testedTitles: string[] = [];
