@@ -10,4 +10,4 @@ do:
   - { when: guests/ct 110 (files)/look started, person: starts-guest, guest: 111 }
 expect:
   run: finished
-  guests: { each: { running: true, interruptions: 0 } }
+  guests: { each: { running: true, interruptions: 0 }, 110: { packages-pending: 1 } }
