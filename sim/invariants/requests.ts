@@ -1,6 +1,7 @@
 /** Checks that a run obeys an operator who asks it to pause or to cancel, and that a paused run waits. */
 import { formatDuration } from '../../src/model/text/format.ts';
 import type { GuestStopCause } from '../guests/stop-causes.ts';
+import { getFaultEffect } from '../world/events.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
 
@@ -54,7 +55,7 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
     // A machine whose turn had already failed would not have been patched without the cancellation either.
     const hadFailed = journal.some(({ atMs, event }) => atMs <= fromMs && event.type === 'steps.planned' && event.wave === `undo:${name}`);
     const isOver = hadFailed || past.some((event) => event.type === 'node.done' && event.node === name);
-    if (machine === undefined || isOver || wasLostDuringStep(name, fromMs, history)) continue;
+    if (machine === undefined || isOver || wasLostDuringStep(name, fromMs, history) || wasSkippedForHold(name, fromMs, history)) continue;
     const received = (action: string): boolean =>
       world.log.commands.some((command) => command.machine === name && command.action === action);
     const lacksUpgrade = (set?.changes.length ?? 0) > 0 && machine.apt.upgradable.length > 0 && !received('upgrade');
@@ -63,6 +64,20 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
       return `the cancelled run ended as finished, although ${name} was not ${lacksUpgrade ? 'upgraded' : 'rebooted'}`;
   }
   return undefined;
+}
+
+/**
+ * Returns whether the node was on hold from before the request until the run finished, and is reported as remaining. The run would have
+ * skipped it without the request too.
+ */
+function wasSkippedForHold(name: string, requestMs: number, { facts, journal }: RunHistory): boolean {
+  const end = journal.find(({ atMs, event }) => atMs > requestMs && event.type === 'run.finished');
+  if (end?.event.type !== 'run.finished' || !end.event.left.some((work) => work.startsWith(`${name}: held by `))) return false;
+  const past = facts.slice(0, end.at);
+  const release = past.findLastIndex(
+    ({ event }) => getFaultEffect(event, 'lets-go')?.node === name || getFaultEffect(event, 'heals-all') !== undefined,
+  );
+  return past.slice(release + 1).some(({ atMs, event }) => atMs <= requestMs && getFaultEffect(event, 'holds')?.node === name);
 }
 
 const guestLossCauses: readonly GuestStopCause[] = ['power-loss', 'crash', 'operator'];

@@ -358,3 +358,24 @@ test('invariant 35 lets a cancelled run finish without a guest only if that was 
   assert.equal(judgeCancel([isLost], [begins, fails]), violation);
   assert.equal(judgeCancel([begins, completes, isLost], [fails]), violation);
 });
+
+test('invariant 35 lets a cancelled run finish without a node only if that was already on hold and is reported as remaining', () => {
+  const plan = { nodePlans: [{ node: 'pve2', steps: [], set: { changes: [{ name: 'libc6' }] } }] };
+  const planned: Entry = { journal: { type: 'plan.made', plan } as unknown as RunEvent };
+  const holds = fault({ kind: 'holds', node: 'pve2' });
+  const releases = fault({ kind: 'lets-go', node: 'pve2' });
+  const judgeCancel = (before: readonly Entry[], after: readonly Entry[], left = ['pve2: held by /etc/proxroll/hold']) => {
+    const past = [{ journal: runBegins }, planned, ...before];
+    const history = buildHistory({}, [...past, ...after, { journal: { type: 'run.finished', patched: [], left } }]);
+    return judge(35, { ...history, requests: [{ kind: 'cancel', atMs: history.endMs + (past.length + 0.5) * 60_000 }] });
+  };
+  const violation = 'the cancelled run ended as finished, although pve2 was not upgraded';
+  assert.equal(judgeCancel([], []), violation);
+  assert.equal(judgeCancel([holds], [], []), violation);
+  assert.equal(judgeCancel([], [holds]), violation);
+  assert.equal(judgeCancel([holds, releases], []), violation);
+  assert.equal(judgeCancel([holds], [releases]), violation);
+  assert.equal(judgeCancel([holds], [fault({ kind: 'heals-all' })]), violation);
+  assert.equal(judgeCancel([fault({ kind: 'holds', node: 'pve3' })], []), violation);
+  assert.equal(judgeCancel([holds], []), undefined);
+});
