@@ -1,7 +1,5 @@
 /** Checks that a run obeys an operator who asks it to pause or to cancel, and that a paused run waits. */
 import { formatDuration } from '../../src/model/text/format.ts';
-import type { GuestStopCause } from '../guests/stop-causes.ts';
-import { getFaultEffect } from '../world/events.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
 
@@ -43,8 +41,7 @@ function listStandingRequests({ requests, journal, onDisk }: RunHistory): readon
 }
 
 /** A run that is cancelled during its last disruption may finish, because nothing is left to cancel. */
-function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest, history: RunHistory): string | undefined {
-  const { journal, world } = history;
+function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest, { journal, world }: RunHistory): string | undefined {
   if (kind !== 'cancel' || !journal.some(({ atMs, event }) => event.type === 'run.finished' && atMs > fromMs && atMs < untilMs))
     return undefined;
   const past = journal.filter(({ atMs }) => atMs <= fromMs + commandLatencyMs).map(({ event }) => event);
@@ -55,7 +52,7 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
     // A machine whose turn had already failed would not have been patched without the cancellation either.
     const hadFailed = journal.some(({ atMs, event }) => atMs <= fromMs && event.type === 'steps.planned' && event.wave === `undo:${name}`);
     const isOver = hadFailed || past.some((event) => event.type === 'node.done' && event.node === name);
-    if (machine === undefined || isOver || wasLostDuringStep(name, fromMs, history) || wasSkippedForHold(name, fromMs, history)) continue;
+    if (machine === undefined || isOver) continue;
     const received = (action: string): boolean =>
       world.log.commands.some((command) => command.machine === name && command.action === action);
     const lacksUpgrade = (set?.changes.length ?? 0) > 0 && machine.apt.upgradable.length > 0 && !received('upgrade');
@@ -64,47 +61,6 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
       return `the cancelled run ended as finished, although ${name} was not ${lacksUpgrade ? 'upgraded' : 'rebooted'}`;
   }
   return undefined;
-}
-
-/**
- * Returns whether the node was on hold from before the request until the run finished, and is reported as remaining. The run would have
- * skipped it without the request too.
- */
-function wasSkippedForHold(name: string, requestMs: number, { facts, journal }: RunHistory): boolean {
-  const end = journal.find(({ atMs, event }) => atMs > requestMs && event.type === 'run.finished');
-  if (end?.event.type !== 'run.finished' || !end.event.left.some((work) => work.startsWith(`${name}: held by `))) return false;
-  const past = facts.slice(0, end.at);
-  const release = past.findLastIndex(
-    ({ event }) => getFaultEffect(event, 'lets-go')?.node === name || getFaultEffect(event, 'heals-all') !== undefined,
-  );
-  return past.slice(release + 1).some(({ atMs, event }) => atMs <= requestMs && getFaultEffect(event, 'holds')?.node === name);
-}
-
-const guestLossCauses: readonly GuestStopCause[] = ['power-loss', 'crash', 'operator'];
-
-/**
- * Returns whether a fault had stopped the guest when the request arrived during one of its steps, and the guest stayed down until the run
- * gave up on it. The run has to follow a step that has begun, and the guest would have failed without the request too.
- */
-function wasLostDuringStep(name: string, requestMs: number, { facts, journal, world }: RunHistory): boolean {
-  const byMs = requestMs + commandLatencyMs;
-  const lastStepEvent = journal
-    .filter(
-      ({ atMs, event }) =>
-        atMs <= byMs && (event.type === 'step.started' || event.type === 'step.done') && event.step.includes(`/${name}/`),
-    )
-    .at(-1)?.event;
-  const later = journal.filter(({ atMs }) => atMs > requestMs);
-  const failure = later.find(({ event }) => event.type === 'node.done' && event.node === name && event.failed === true);
-  if (lastStepEvent?.type !== 'step.started' || failure === undefined) return false;
-  // A rollback starts the guest again before the failure is reported.
-  const givenUp = later.find(({ event }) => event.type === 'steps.planned' && event.wave === `undo:${name}`) ?? failure;
-  const vmid = world.guests.all.find(({ inside }) => inside?.name === name)?.vmid;
-  const last = facts
-    .slice(0, givenUp.at)
-    .filter(({ event }) => (event.type === 'guest.stopped' || event.type === 'guest.runs') && event.vmid === vmid)
-    .at(-1);
-  return last?.event.type === 'guest.stopped' && last.atMs <= byMs && guestLossCauses.includes(last.event.cause);
 }
 
 /** Every pause says what is wrong and how to go on, and nothing is disrupted until the run is resumed. */

@@ -45,7 +45,8 @@ import type { HealthProblem } from '../../model/run/health.ts';
 import { isAtOrAfter } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
-import { getRunOutcome } from '../journal/outcome.ts';
+import { getRunOutcome, wasTurnSkipped } from '../journal/outcome.ts';
+import { CancelRequestedError } from './control-requests.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -82,6 +83,7 @@ export async function runAllStages(
   await nodes.execute(context, wasPaused);
   await replanMachinesInLaterWindow(context);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
+  await throwIfCancelledWithSkippedTurn(context);
   // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
   await revertTemporaryChanges(
     context
@@ -92,6 +94,14 @@ export async function runAllStages(
     context,
   );
   await endAllDisruptions(context);
+}
+
+/** A turn that ends without a change, for a hold or a lost machine, reaches no further step that would read the request. */
+async function throwIfCancelledWithSkippedTurn(context: RunContext): Promise<void> {
+  const state = context.state();
+  const skipped = state.nodesDone.find((turn) => wasTurnSkipped(turn, state));
+  if (skipped !== undefined && (await context.readControlRequest()) === 'stop')
+    throw new CancelRequestedError(`cancelled; ${skipped.node} was not patched`);
 }
 
 /** Returns true if the guest was stopped for its own update, and not for the reboot of its node. */
