@@ -5,6 +5,7 @@
 import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance, isNameServer } from '../../../gates/name-servers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -12,37 +13,44 @@ import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts }
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
+import { isGuestUp } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { chooseMigrationTarget } from '../placement/targets.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
 import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
+import { waitForOtherNodes } from '../steps/wait-for-checks.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
 
+/** A move includes the container's shutdown. If it fails for a lost link, the restart comes only once the node has rejoined. */
+const moveTimeoutMs = 4 * 60_000;
+
 /**
- * Moves a name server that maintenance would restart while the other one is down. The disruption gate then holds maintenance back until the
- * guest answers again.
+ * Moves a name server that maintenance would restart while the other one is down, and waits until it has left. If the move failed during
+ * maintenance, the HA manager would move the guest again, and bring it back when maintenance ends.
  */
 export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
   const { node } = step;
   const { config } = context.runtime;
   if (context.getClusterState().nameServers === undefined) return;
-  await waitForEarlierMoveToEnd(node, context);
-  const { cluster } = await refreshClusterState(context);
-  const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
-  if (atRisk.length === 0 || atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
-  const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
-  if (move === undefined) return;
-  if (await moveAhead(move.guest, move.target, cluster, step, context)) return;
-  await context.record({
-    type: 'warned',
-    subject: formatGuestTitle(move.guest),
-    headline: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
-    advice: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
-  });
+  for (let attempts = 0; ; attempts++) {
+    await waitForMovesToEnd(node, context);
+    const { cluster } = await refreshClusterState(context);
+    const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
+    if (atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
+    const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
+    if (move === undefined) return;
+    if (attempts < config.attempts.guest && (await moveAhead(move.guest, move.target, cluster, step, context))) continue;
+    return context.record({
+      type: 'warned',
+      subject: formatGuestTitle(move.guest),
+      headline: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
+      advice: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
+    });
+  }
 }
 
 /**
@@ -84,22 +92,29 @@ async function moveAhead(
 }
 
 /** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
-async function waitForEarlierMoveToEnd(node: string, context: RunContext): Promise<void> {
+async function waitForMovesToEnd(node: string, context: RunContext): Promise<void> {
   const vmids = context
     .state()
     .temporaryChanges.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
   if (vmids.length === 0) return;
-  const poll = async (): Promise<PollResult<undefined>> => {
-    const { guests } = await refreshClusterState(context);
-    const pending = guests.find(
-      (guest) => vmids.includes(guest.vmid) && guest.node === node && !(isKnownToBeRunning(guest) && guest.ha?.crmState === 'started'),
-    );
-    return pending === undefined
-      ? { value: undefined }
-      : { waitingFor: `the HA manager to move or start ${formatGuestTitle(pending)}`, onTimeout: () => undefined };
+  const poll = async (): Promise<PollResult<ClusterState>> => {
+    const { guests, cluster } = await refreshClusterState(context);
+    const remaining = guests.filter((guest) => vmids.includes(guest.vmid) && guest.node === node);
+    for (const guest of remaining)
+      if (await isAwaitingHaManager(guest, context))
+        return { waitingFor: `the HA manager to move or start ${formatGuestTitle(guest)}`, onTimeout: () => cluster };
+    return { value: remaining.length === 0 ? cluster : await context.refreshClusterState() };
   };
-  await waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context);
-  await context.refreshClusterState();
+  const cluster = await waitUntil({ purpose: 'completion', timeoutMs: moveTimeoutMs, pollMs: 2000, poll }, context);
+  await waitForOtherNodes(node, cluster, context);
+}
+
+/** The guest's node is asked too, because the cluster still shows a guest as running for some seconds after its move has failed. */
+async function isAwaitingHaManager(guest: GuestFacts, context: RunContext): Promise<boolean> {
+  const { ha } = guest;
+  if (ha?.requested !== 'started' || ha.crmState === 'error') return false;
+  if (ha.crmState !== 'started' || !isKnownToBeRunning(guest)) return true;
+  return !(await wrapQueryErrorAsStepNotStarted(isGuestUp(guest, context)));
 }
 
 function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
