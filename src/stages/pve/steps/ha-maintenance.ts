@@ -167,14 +167,21 @@ export async function assessPendingHaMaintenance(node: string, context: RunConte
 
 /**
  * Withdraws a request that an interrupted process may have left in the queue, if it would restart a server. The resumed step may wait for a
- * long time before it sends its own, and nothing watches the server meanwhile. The step reports a cluster that does not answer.
+ * long time before it sends its own, and nothing watches the server meanwhile.
  */
 export async function withdrawInheritedHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
   if (!hasOwnHaMaintenance(node, context.state()) || !hasHaMaintenanceEnded(node, context.getClusterState().ha)) return;
-  await catchTransientError(async () => {
+  const error = await catchTransientError(async () => {
     const restartsServer = (await assessPendingHaMaintenance(node, context)) !== undefined;
     if (restartsServer && hasHaMaintenanceEnded(node, knownValue(await readHaStatus(context))))
       await withdrawHaMaintenanceRequest(node, context);
+  });
+  if (error === undefined) return;
+  await context.record({
+    type: 'warned',
+    subject: node,
+    headline: `cannot withdraw an earlier request for HA maintenance, so HA may restart a container that is in use (${error.message})`,
+    advice: `avoid backups and file transfers to the HA containers of ${node} until they have moved`,
   });
 }
 
