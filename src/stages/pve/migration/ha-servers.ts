@@ -20,7 +20,6 @@ import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts'
 import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
-import { waitForOtherNodes } from '../steps/wait-for-checks.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
@@ -31,19 +30,26 @@ const moveTimeoutMs = 4 * 60_000;
 /**
  * Moves a name server that maintenance would restart while the other one is down, and waits until it has left. If the move failed during
  * maintenance, the HA manager would move the guest again, and bring it back when maintenance ends.
+ *
+ * @param recheck - Called after each wait, because the cluster may have changed meanwhile.
  */
-export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+export async function moveNameServerBeforeHaMaintenance(
+  step: EnableHaMaintenanceStep,
+  context: RunContext,
+  recheck: (cluster: ClusterState) => Promise<void>,
+): Promise<void> {
   const { node } = step;
   const { config } = context.runtime;
   if (context.getClusterState().nameServers === undefined) return;
-  for (let attempts = 0; ; attempts++) {
-    await waitForMovesToEnd(node, context);
+  for (let attemptsLeft = config.attempts.guest; attemptsLeft >= 0; attemptsLeft--) {
+    const afterWait = await waitForMovesToEnd(node, context);
+    if (afterWait !== undefined) await recheck(afterWait);
     const { cluster } = await refreshClusterState(context);
     const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
     if (atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
     const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
     if (move === undefined) return;
-    if (attempts < config.attempts.guest && (await moveAhead(move.guest, move.target, cluster, step, context))) continue;
+    if (attemptsLeft > 0 && (await moveAhead(move.guest, move.target, cluster, step, context))) continue;
     return context.record({
       type: 'warned',
       subject: formatGuestTitle(move.guest),
@@ -91,12 +97,16 @@ async function moveAhead(
   return waitUntil({ purpose: 'completion', timeoutMs: pickupTimeoutMs, pollMs: 2000, poll }, context);
 }
 
-/** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
-async function waitForMovesToEnd(node: string, context: RunContext): Promise<void> {
+/**
+ * A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile.
+ *
+ * @returns The last state of the cluster, or `undefined` if the run has moved no guest of the node.
+ */
+async function waitForMovesToEnd(node: string, context: RunContext): Promise<ClusterState | undefined> {
   const vmids = context
     .state()
     .temporaryChanges.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
-  if (vmids.length === 0) return;
+  if (vmids.length === 0) return undefined;
   const poll = async (): Promise<PollResult<ClusterState>> => {
     const { guests, cluster } = await refreshClusterState(context);
     const remaining = guests.filter((guest) => vmids.includes(guest.vmid) && guest.node === node);
@@ -105,8 +115,7 @@ async function waitForMovesToEnd(node: string, context: RunContext): Promise<voi
         return { waitingFor: `the HA manager to move or start ${formatGuestTitle(guest)}`, onTimeout: () => cluster };
     return { value: remaining.length === 0 ? cluster : await context.refreshClusterState() };
   };
-  const cluster = await waitUntil({ purpose: 'completion', timeoutMs: moveTimeoutMs, pollMs: 2000, poll }, context);
-  await waitForOtherNodes(node, cluster, context);
+  return waitUntil({ purpose: 'completion', timeoutMs: moveTimeoutMs, pollMs: 2000, poll }, context);
 }
 
 /** The guest's node is asked too, because the cluster still shows a guest as running for some seconds after its move has failed. */

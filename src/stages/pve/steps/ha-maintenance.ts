@@ -22,7 +22,7 @@ import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenanc
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
-import { mayBeMissingQuorumVotes, repeatNodeChecks } from './wait-for-checks.ts';
+import { mayBeMissingQuorumVotes, repeatNodeChecks, waitForOtherNodes } from './wait-for-checks.ts';
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 import { identifyGuest } from '../guest-decisions/actions.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
@@ -56,7 +56,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   run: async (step, _remembered, context) => {
     const { node } = step;
     assertHaTargetsOnSuitableRelease(node, context);
-    await moveNameServerBeforeHaMaintenance(step, context);
+    await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
     await moveStorageServersBeforeHaMaintenance(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
