@@ -10,6 +10,7 @@ export interface SimTask {
   readonly type: string;
   readonly id: string;
   readonly user: string;
+  /** Both times are read from the clock of the task's node. */
   readonly startedAtS: number;
   endedAtS: number | undefined;
   /** `OK` or an error message. It is `undefined` while the task is running. */
@@ -24,6 +25,7 @@ const broadcastTasksPerNode = 25;
 export class SimTasks {
   readonly all: SimTask[] = [];
   readonly #timers: SimTimers;
+  readonly #nodes = new Map<string, SimNode>();
   #follower: ((task: SimTask) => void) | undefined;
 
   constructor(timers: SimTimers) {
@@ -34,7 +36,7 @@ export class SimTasks {
     const now = this.#timers.now();
     const pid = node.nextPid();
     const pstart = Math.floor((now - node.bootedAtMs) / 10);
-    const startedAtS = Math.floor(now / 1000);
+    const startedAtS = Math.floor((now + node.clockOffsetMs) / 1000);
     const upid = `UPID:${node.name}:${hex8(pid)}:${hex8(pstart)}:${hex8(startedAtS)}:${type}:${id}:${user}:`;
     const task: SimTask = {
       upid,
@@ -50,6 +52,7 @@ export class SimTasks {
       log: [],
     };
     this.all.push(task);
+    this.#nodes.set(node.name, node);
     const follower = this.#follower;
     this.#follower = undefined;
     follower?.(task);
@@ -70,7 +73,7 @@ export class SimTasks {
     if (task.status !== undefined) return;
     task.status = status;
     task.log.push(...(status === 'OK' ? ['TASK OK'] : ['', `TASK ERROR: ${status}`]));
-    task.endedAtS = Math.floor(this.#timers.now() / 1000);
+    task.endedAtS = Math.floor((this.#timers.now() + (this.#nodes.get(task.node)?.clockOffsetMs ?? 0)) / 1000);
   }
 
   /** Ends the node's running tasks with `unexpected status`, as a power failure does. */

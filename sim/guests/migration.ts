@@ -157,6 +157,8 @@ export class SimMigration {
     this.#log(`starting VM ${guest.vmid} on remote node '${to.name}'`);
     this.#after(latencies.migrationStartMs, () => {
       const startError = findGuestStartError(this.#world, guest, to);
+      const { tasks } = this.#world;
+      if (to.alive) tasks.end(tasks.start(to, 'qmstart', `${guest.vmid}`), startError ?? 'OK');
       if (startError !== undefined) {
         this.#log(`[${to.name}] ${startError}`);
         this.#log('ERROR: online migrate failure - remote command failed with exit code 255');

@@ -48,6 +48,7 @@ function parseServerAddress(server: string): string | undefined {
 /** Describes a task as its node last reported it to the cluster. */
 export interface ClusterTask extends TaskFacts {
   readonly running: boolean;
+  readonly endedAtS?: number;
   /** The outcome is `OK`, `WARNINGS: 2` or free text. It is missing while the task runs. */
   readonly outcome?: string;
 }
@@ -72,7 +73,7 @@ export const clusterTasksQuery: Query<readonly ClusterTask[]> = jsonQuery(pveshG
       const { upid, node, type, status } = row;
       const running = row.endtime === undefined && (status === undefined || status === 'RUNNING');
       const task = { upid, node, type, id: row.id ?? '', user: row.user ?? '', startedAtS: row.starttime, running };
-      return status === undefined || running ? task : { ...task, outcome: status };
+      return running ? task : { ...task, ...omitUndefined({ endedAtS: row.endtime, outcome: status }) };
     })
     .sort((a, b) => a.startedAtS - b.startedAtS || (a.upid < b.upid ? -1 : 1)),
 );

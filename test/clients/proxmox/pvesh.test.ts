@@ -50,3 +50,14 @@ test('a pvesh that cannot reach the cluster file system is a failure, not an emp
     () => clusterTasksQuery.parse({ exitCode: 111, stdout: '', stderr: 'ipcc_send_rec[1] failed: Connection refused', tookMs: 1 }, 'pve2'),
     CommandFailedError,
   ));
+
+test('reads when a live migration ended, and the start that it caused on its target', () => {
+  const tasks = parsed(clusterTasksQuery, readRecording('pve-9.2', 'pvesh-cluster-tasks-after-migrate').stdout);
+  assert.deepEqual(
+    tasks.slice(-2).map(({ type, node, startedAtS, endedAtS }) => [type, node, startedAtS, endedAtS]),
+    [
+      ['qmigrate', 'pve1', 1795254905, 1795254912],
+      ['qmstart', 'pve2', 1795254906, 1795254907],
+    ],
+  );
+});

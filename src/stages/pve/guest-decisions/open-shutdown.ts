@@ -1,10 +1,11 @@
 /** Decides whether a guest that was asked to shut down may still stop, and who must stay stopped meanwhile. */
+import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import { guestToMachineIdentity, listStoragesProvidedByMachine, needsMachineForStorage } from '../../../gates/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
-import { measureAge, isUptimeWithin } from '../../../model/time/age.ts';
+import { isAtOrAfter, measureAge, isUptimeWithin } from '../../../model/time/age.ts';
 import { type StoppingGuestState, deriveGuestState } from './guest-state.ts';
 import type { GuestRef, Situation } from './situation.ts';
 
@@ -32,7 +33,7 @@ export function assessShutdown(guest: GuestFacts, request: StoppingGuestState, s
   const hasRestarted = hasStartedSince(guest, requestedAtMs, situation);
   // A guess is not good enough for a server, because its consumers would lose their disks.
   if (wasDelivered && listStoppedConsumers(guest, situation).length > 0)
-    return hasRestarted && (age.isCertain || hasTaskSince(guest, 'start', requestedAtMs, situation)) ? 'over' : 'open';
+    return hasRestarted && (age.isCertain || hasStartTaskSince(guest, requestedAtMs, situation)) ? 'over' : 'open';
   if (hasRestarted) return 'over';
   return age.ms < usualMaxShutdownMs ? 'open' : 'expired';
 }
@@ -42,16 +43,33 @@ export function hasStartedSince(guest: GuestRef, journalTimeMs: number, situatio
   const uptimeS = situation.observed.uptimeS(guest);
   if (uptimeS === undefined || !isUptimeWithin(situation.timeline, uptimeS, journalTimeMs)) return false;
   // A live migration resets a VM's uptime too, but a shutdown that is in progress continues on the target node.
-  if (guest.kind !== 'qemu' || !hasTaskSince(guest, 'migrate', journalTimeMs, situation)) return true;
-  return hasTaskSince(guest, 'start', journalTimeMs, situation);
+  if (guest.kind !== 'qemu' || !hasMigrationTaskSince(guest, journalTimeMs, situation)) return true;
+  return hasStartTaskSince(guest, journalTimeMs, situation);
 }
 
-const taskTypes = { qemu: { start: 'qmstart', migrate: 'qmigrate' }, lxc: { start: 'vzstart', migrate: 'vzmigrate' } } as const;
+/** A migration keeps a shutdown open, so an estimate of its real time is good enough if the clock has been set. */
+function hasMigrationTaskSince({ vmid }: GuestRef, journalTimeMs: number, situation: Situation): boolean {
+  return listTasks(vmid, 'qmigrate', situation).some(({ startedAtS }) => isAtOrAfter(situation.timeline, startedAtS * 1000, journalTimeMs));
+}
 
-function hasTaskSince({ vmid, kind }: GuestRef, operation: 'start' | 'migrate', journalTimeMs: number, { observed }: Situation): boolean {
-  return observed
-    .tasks()
-    .some(({ id, type, startedAtS }) => id === String(vmid) && type === taskTypes[kind][operation] && startedAtS * 1000 >= journalTimeMs);
+/** A start ends a shutdown, so its time is not estimated: an old task could pass for one from after the clock was set back. */
+function hasStartTaskSince({ vmid, kind }: GuestRef, journalTimeMs: number, situation: Situation): boolean {
+  const migrations = listTasks(vmid, 'qmigrate', situation);
+  return listTasks(vmid, kind === 'qemu' ? 'qmstart' : 'vzstart', situation).some(
+    (start) => start.startedAtS * 1000 >= journalTimeMs && !migrations.some((migration) => isPartOfMigration(start, migration)),
+  );
+}
+
+/** Each task has the time of its own node. */
+const clockToleranceS = 2;
+
+/** A live migration starts the VM on its target, which lists that as an ordinary start. */
+function isPartOfMigration(start: ClusterTask, { node, startedAtS, endedAtS = Number.POSITIVE_INFINITY }: ClusterTask): boolean {
+  return start.node !== node && start.startedAtS >= startedAtS - clockToleranceS && start.startedAtS < endedAtS;
+}
+
+function listTasks(vmid: number, taskType: string, { observed }: Situation): readonly ClusterTask[] {
+  return observed.tasks().filter(({ id, type }) => id === String(vmid) && type === taskType);
 }
 
 export function findStorageServer(vmid: number, { cachedCluster }: Pick<Situation, 'cachedCluster'>): GuestFacts | undefined {

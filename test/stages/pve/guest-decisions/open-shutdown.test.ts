@@ -39,6 +39,14 @@ const uncertain = {
   nowMs: wallNowMs,
   clockChanges: [{ jumpMs: 0, isCertain: false, timesBeforeMs: [minutesAgo(5)], timesAfterMs: [wallNowMs] }],
 };
+const hourBehind = {
+  nowMs: wallNowMs,
+  clockChanges: [{ jumpMs: -60 * minuteMs, isCertain: true, timesBeforeMs: [minutesAgo(-55)], timesAfterMs: [wallNowMs] }],
+};
+const runningMigration = { ...task('qmigrate', 3), node: 'pve3', running: true };
+const migration = { ...runningMigration, running: false, endedAtS: minutesAgo(2) / 1000 };
+const startAfterSeconds = (seconds: number) => ({ ...task('qmstart', 3), startedAtS: migration.startedAtS + seconds });
+const withTasks = (...tasks: NonNullable<World['tasks']>) => ({ guests: vm, uptimeS: 60, tasks });
 
 testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
   [
@@ -52,6 +60,15 @@ testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
       { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 3), task('qmstart', 1)] },
       'over',
     ],
+    ["the start on a live migration's target does not end a shutdown", withTasks(migration, startAfterSeconds(1)), 'open'],
+    ["the target's start is recognised although its clock is behind", withTasks(migration, startAfterSeconds(-2)), 'open'],
+    ["the target's start is recognised while the migration runs", withTasks(runningMigration, startAfterSeconds(90)), 'open'],
+    ["the target's start is recognised among several migrations", withTasks(task('qmigrate', 4), migration, startAfterSeconds(1)), 'open'],
+    ['a start before a migration ends a shutdown', withTasks(migration, startAfterSeconds(-3)), 'over'],
+    ['a start right at the end of a migration ends a shutdown', withTasks(migration, startAfterSeconds(60)), 'over'],
+    ['a start in the second of the request ends a shutdown', withTasks(task('qmstart', 5), migration, startAfterSeconds(1)), 'over'],
+    ['a start before the request does not end a shutdown', withTasks(task('qmstart', 6), migration), 'open'],
+    ['a live migration is recognised after the clock was set back', { ...withTasks(migration), ago: -55, timeline: hourBehind }, 'open'],
     ['a migration before the request does not explain a short uptime', { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 6)] }, 'over'],
     ["another guest's migration does not explain a short uptime", { guests: vm, uptimeS: 60, tasks: [task('qmigrate', 3, 102)] }, 'over'],
     ["a container's uptime needs no task list", { guests: [on('pve1', 201)], uptimeS: 60, facts: { tasks: () => assert.fail() } }, 'over'],
@@ -66,6 +83,17 @@ testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
     [
       "a start task ends a server's shutdown although the age of the request is uncertain",
       { guests: [server, consumer], journal: shutDown(102), uptimeS: 60, timeline: uncertain, tasks: [task('qmstart', 1, 100)] },
+      'over',
+    ],
+    [
+      'a start task also ends the shutdown of a server in a container',
+      {
+        guests: [{ ...server, kind: 'lxc' }, consumer],
+        journal: shutDown(102),
+        uptimeS: 60,
+        timeline: uncertain,
+        tasks: [task('vzstart', 1, 100)],
+      },
       'over',
     ],
     ['an uncertain age is good enough for a guest without consumers', { guests: vm, uptimeS: 60, timeline: uncertain }, 'over'],
