@@ -126,7 +126,11 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const dependencies: QueryResult<MachineDependency>[] = [];
   const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, config);
   const affected = guests.filter((guest) => !isMovedRegardlessOfStep(guest, step, cluster, context));
-  const circumstances = { together: affected.map(({ vmid }) => vmid), starting: listVmidsStartedBeforeStep(step, context) };
+  const circumstances = {
+    together: affected.map(({ vmid }) => vmid),
+    starting: listVmidsStartedBeforeStep(step, context),
+    maintenanceNode: step.node,
+  };
   for (const guest of affected)
     dependencies.push(...(await readGuestDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
   return dependencies;

@@ -6,7 +6,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { findNameServerBlocker, type NameServerActivity, type OtherNameServer } from '../../../gates/name-servers.ts';
 import { getNodeOrThrow, type ClusterState, type NameServerLocation } from '../../../model/cluster/cluster-state.ts';
-import { getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
@@ -22,6 +22,8 @@ export interface InterruptionCircumstances {
   readonly starting?: readonly number[];
   /** The node whose HA maintenance ends meanwhile, so that the HA manager moves its containers back. */
   readonly leavingMaintenance?: string | undefined;
+  /** The node whose HA maintenance causes the interruption by beginning or ending. */
+  readonly maintenanceNode?: string;
   /** True if the guest can just as well stay where it is. */
   readonly isOptional?: boolean;
 }
@@ -120,19 +122,22 @@ async function observeServer(
 function getActivity(
   guest: GuestFacts,
   cluster: ClusterState,
-  { starting = [], leavingMaintenance, isOptional = false }: InterruptionCircumstances,
+  { starting = [], leavingMaintenance, maintenanceNode, isOptional = false }: InterruptionCircumstances,
   context: RunContext,
 ): NameServerActivity {
   const state = context.state();
   const last = listMovesOfGuest(state, guest.vmid).at(-1);
   if (last?.end === 'under-way' && last.how === 'shutdown') return 'stopping';
   if (last?.end === 'under-way' && last.how !== 'live-migration' && last.how !== 'disk-migration') return 'moving';
-  if (isBeingRestartedByHa(guest, cluster, leavingMaintenance, context)) return 'moving';
+  // A container that cannot leave a node in maintenance stays down until that maintenance ends, so the wait for it must be limited.
+  const mayBeStuck = guest.node === maintenanceNode && !mayGuestBeRunning(guest);
+  if (isBeingRestartedByHa(guest, cluster, leavingMaintenance, context)) return mayBeStuck ? 'restarted' : 'moving';
   if (starting.includes(guest.vmid)) return 'awaiting-start';
+  const hasFailedToStart = guest.ha?.crmState === 'error' || (last?.how === 'start' && last.end === 'stayed');
+  if (hasFailedToStart && (isOptional || (maintenanceNode !== undefined && !mayGuestBeRunning(guest)))) return 'stranded';
   // A drain journals a guest as stopped during an offline move too, and it starts such a guest again by itself.
   if (last !== undefined && (last.how === 'halt' || last.how === 'offline-migration') && last.end === 'arrived') return 'awaiting-start';
   if (listVmidsAwaitingStart(state.temporaryChanges).includes(guest.vmid) && last?.how !== 'start') return isOptional ? 'stranded' : 'none';
-  if (last?.how === 'start' && last.end === 'stayed' && isOptional) return 'stranded';
   const wasRestored = state.returned.some(({ change }) => change.vmid === guest.vmid);
   return last !== undefined || wasRestored || guest.ha?.requested === 'started' ? 'restarted' : 'none';
 }

@@ -5,13 +5,14 @@
 import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance, isNameServer } from '../../../gates/name-servers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
@@ -39,24 +40,45 @@ export async function moveNameServerBeforeHaMaintenance(
   recheck: (cluster: ClusterState) => Promise<void>,
 ): Promise<void> {
   const { node } = step;
-  const { config } = context.runtime;
   if (context.getClusterState().nameServers === undefined) return;
-  for (let attemptsLeft = config.attempts.guest; attemptsLeft >= 0; attemptsLeft--) {
+  const findDueMove = async () => {
     const afterWait = await waitForMovesToEnd(node, context);
     if (afterWait !== undefined) await recheck(afterWait);
     const { cluster } = await refreshClusterState(context);
-    const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, config);
-    if (atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return;
-    const [move] = atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target })));
-    if (move === undefined) return;
-    if (attemptsLeft > 0 && (await moveAhead(move.guest, move.target, cluster, step, context))) continue;
-    return context.record({
-      type: 'warned',
-      subject: formatGuestTitle(move.guest),
-      headline: `the HA manager did not move it to ${move.target} ahead of ${node}'s maintenance, so all name servers may be down for a moment`,
-      advice: 'check journalctl -u pve-ha-crm on the HA master, and run the name servers on different nodes',
-    });
+    const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, context.runtime.config);
+    if (atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return undefined;
+    return atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target, cluster })))[0];
+  };
+  const move = await findDueMove();
+  if (move === undefined) return;
+  if (!(await moveAhead(move.guest, move.target, move.cluster, step, context)))
+    throw new StepNotAllowedError(
+      `the name server ${formatGuestTitle(move.guest)} must leave first, and its move to ${move.target} has not begun`,
+    );
+  if ((await findDueMove()) !== undefined) await retryOrPause(move.guest, move.target, context);
+}
+
+declare module '../../../engine/per-run-state.ts' {
+  interface PerRunState {
+    /** The VMID of the name server for each move ahead of HA maintenance that has failed in this process. */
+    failedNameServerMoves?: number[];
   }
+}
+
+async function retryOrPause(guest: GuestFacts, target: string, context: RunContext): Promise<never> {
+  const { vmid, node } = guest;
+  const failures = (context.perRun.failedNameServerMoves ??= []);
+  failures.push(vmid);
+  const headline = `the HA manager did not move ${formatGuestTitle(guest)} from ${node} to ${target}`;
+  if (failures.filter((failed) => failed === vmid).length < context.runtime.config.attempts.guest) throw new StepNotAllowedError(headline);
+  const change = findGuestChange(context.state(), vmid);
+  if (change?.kind === 'ha-moved' && change.home === node)
+    await context.record({ type: 'change.reverted', change, detail: 'it was not moved' });
+  throw new PauseError('drain.refused', {
+    headline,
+    evidence: 'it is a name server, and HA maintenance would take it down together with the other one',
+    advice: (retry) => `fix the cause that the Proxmox VE task log shows, or move one of the name servers yourself; then: ${retry}`,
+  });
 }
 
 /**
@@ -75,7 +97,7 @@ export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMainte
     for (const target of chooseTarget(guest, cluster, context)) await moveAhead(guest, target, cluster, step, context);
 }
 
-/** Returns true once the HA manager has begun the move, and false if it has dropped the request. */
+/** Returns true once the HA manager has begun the move, and false if it has dropped the request or not read it yet. */
 async function moveAhead(
   guest: GuestFacts,
   target: string,
