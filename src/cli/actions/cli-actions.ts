@@ -21,7 +21,7 @@ import {
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
-import { findUnfinishedRun, writeResumeMarker, removeResumeMarker } from '../../engine/journal/stored-runs.ts';
+import { findUnfinishedRun, writeResumeMarker, removeResumeMarker, watchForChangedRun } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import {
   createDrainRuntime,
@@ -71,8 +71,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const runtime = { ...selected, redact, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
   const { store, shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
-  /** Holds the id of the run that this process cancelled. The id is kept because the run may end before it can be looked up again. */
-  let cancelledRun: string | undefined;
+  /** Finds the run that this process has started, resumed or cancelled, even if it is already over. */
+  let findEndedRun: (() => Promise<string | undefined>) | undefined;
   /** Holds the id of the run that this process has asked a rollback to end. The rollback's own run is the one to watch. */
   let replacedRun: string | undefined;
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
@@ -164,6 +164,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await assertTimerIsNotWaiting();
       assertNoOtherNodeIsDrained(await findUnfinishedRun(store), undrain);
       replacedRun = request.rollback?.replaces;
+      findEndedRun = await watchForChangedRun(store);
       await saveRunRequest(store, { ...requestOptions, ...request });
       try {
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
@@ -192,7 +193,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         onEntry,
         [signal, getStopSignal()],
         onProgress,
-        cancelledRun,
+        findEndedRun,
         replacedRun,
       ),
     readControlRequest: () => readPendingPauseOrCancel(store),
@@ -222,7 +223,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const isRunning = await isServiceActive();
       if (isRunning) await sendControlRequest(store, 'stop', caller);
       const unfinished = await findUnfinishedRun(store);
-      cancelledRun = unfinished?.run;
+      findEndedRun = () => Promise.resolve(unfinished?.run);
       if (isRunning) return 'accepted';
       if (unfinished === undefined) return 'nothing';
       await sendControlRequest(store, 'cancel', caller);

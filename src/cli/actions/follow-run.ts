@@ -39,7 +39,7 @@ const serviceRestartGraceMs = 10_000;
  * Polls the journal and calls `onEntry` for each new entry, until the service ends or a signal aborts. The entries that exist already
  * are reported first, except those of a drain that is over.
  *
- * @param cancelledRun A run that was just cancelled, and may be over before the first poll.
+ * @param findEndedRun Returns the run that the service has worked on, which may be over before a poll sees it.
  * @param replacedRun A run that the service ends before it begins the one to follow.
  * @throws CommandRefusedError if another release of proxroll has taken over the journal.
  * @throws the error of the last status query if systemd does not answer for a minute.
@@ -51,7 +51,7 @@ export async function followRunJournal(
   onEntry: (entry: JournalEntry, state: RunState) => void,
   signals: readonly AbortSignal[],
   onDoing?: (doing: ProgressByStep) => void,
-  cancelledRun?: string,
+  findEndedRun?: () => Promise<string | undefined>,
   replacedRun?: string,
 ): Promise<FollowRunResult> {
   let reportedCount = 0;
@@ -64,7 +64,7 @@ export async function followRunJournal(
     const service = await tryReadServiceState(localShell);
     if (service instanceof Error) unavailableSince ??= clock.elapsed();
     else unavailableSince = undefined;
-    if (!(service instanceof Error)) run ??= service.active ? (await findUnfinishedRun(store))?.run : cancelledRun;
+    if (!(service instanceof Error)) run ??= service.active ? (await findUnfinishedRun(store))?.run : await findEndedRun?.();
     if (run === replacedRun) run = undefined;
     const text = run === undefined ? undefined : await store.read(getJournalPath(run));
     if (run !== undefined && text?.includes('\n') === true) {

@@ -70,6 +70,19 @@ async function endsWithFinalEvent(store: StateStore, run: string): Promise<boole
   }
 }
 
+/** Returns a function that gives the newest run if its journal has been created or extended since this call. */
+export async function watchForChangedRun(store: StateStore): Promise<() => Promise<string | undefined>> {
+  const readNewest = async () => {
+    const run = (await listRuns(store)).at(-1);
+    return { run, end: run && (await store.readPart(getJournalPath(run), 'end', partialReadBytes)) };
+  };
+  const before = await readNewest();
+  return async () => {
+    const { run, end } = await readNewest();
+    return run === before.run && end === before.end ? undefined : run;
+  };
+}
+
 export type StoredRunResult =
   | { readonly run: string; readonly readable: true; readonly state: RunState }
   /** The journal is damaged. `before` holds the run's state up to the damaged line. */
