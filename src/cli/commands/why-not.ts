@@ -23,7 +23,9 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
       const reasons = explainSkippedNodesAndGuests(subject, { ...planned, findings }, config);
       if (reasons === undefined)
         throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');
+      const isNode = planned.cluster.nodes.some(({ name }) => name === subject);
+      const goal = subject === undefined ? 'a run' : `${subject} from being ${isNode ? 'patched' : 'migrated'}`;
       if (json) session.printJson(skipReasonsOutput, { reasons });
-      else session.print(formatSkipReasons(reasons, subject, session.textOptions()));
+      else session.print(formatSkipReasons(reasons, goal, session.textOptions()));
     });
 }

@@ -132,14 +132,10 @@ interface SkipExplanation {
 /**
  * Formats the output of `proxroll why-not`. The text ends with a newline.
  *
- * @param target - The machine that the user asked about, or `undefined` for all machines.
+ * @param goal - Completes the sentence "Nothing prevents" if there is no reason.
  */
-export function formatSkipReasons(
-  reasons: readonly SkipExplanation[],
-  target: string | undefined,
-  { width, colour }: TextOutputOptions,
-): string {
-  if (reasons.length === 0) return `Nothing prevents ${target === undefined ? 'a run' : `${target} from being patched`}.\n`;
+export function formatSkipReasons(reasons: readonly SkipExplanation[], goal: string, { width, colour }: TextOutputOptions): string {
+  if (reasons.length === 0) return `Nothing prevents ${goal}.\n`;
   const formatReason = ({ why, remedy }: SkipExplanation) => [
     ...wrapWithIndent('  ', why, width),
     ...(remedy === '' ? [] : wrapAdvice('    fix: ', remedy, width)),

@@ -41,7 +41,7 @@ export function explainSkippedNodesAndGuests(
   if (target === undefined)
     return [
       ...checked.findings.filter(isBlockingFinding).map((finding) => explainFinding(finding, checked, config)),
-      ...explainSkippedNodes(checked.plan),
+      ...explainSkippedMachines(checked.plan),
     ];
   if (cluster.nodes.some((node) => node.name === target)) return explainNode(target, checked, config);
   const guests = cluster.guests.known ? cluster.guests.value : [];
@@ -54,7 +54,7 @@ function explainNode(node: string, checked: PlanWithFindings, config: Config): r
   const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
   return [
-    ...explainSkippedNodes(plan).filter(({ subject }) => subject === node),
+    ...explainSkippedMachines(plan).filter(({ subject }) => subject === node),
     ...blockers.map((finding) => explainFinding(finding, checked, config)),
   ];
 }
@@ -68,6 +68,7 @@ function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Conf
   const nodePlan = plan.nodePlans.find(({ node }) => node === guest.node);
   const memory = findings.filter((finding) => finding.check === 'memory' && finding.subject === guest.node && isBlockingFinding(finding));
   return [
+    ...explainSkippedMachines(plan).filter(({ subject }) => subject === title),
     ...guestBlockers,
     ...memory.map((finding) => explainFinding(finding, checked, config)),
     ...explainWhyGuestStays(guest, title, nodePlan !== undefined, checked, config),
@@ -128,7 +129,7 @@ function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, c
   };
 }
 
-function explainSkippedNodes({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
+function explainSkippedMachines({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
   return skippedMachines.map(({ subject, why, remedy = '' }) => ({ subject, why, remedy }));
 }
 
