@@ -161,7 +161,7 @@ function findProblems(
   // The last action of a drain scenario ends the maintenance, so it does not count as a fault.
   const actions = drain === undefined ? allActions : allActions.slice(0, -1);
   // A hook that fails in the scenario stays due, and the cancelled run must list it.
-  const hasHookFailed = result.log.some((line) => /hook \S+ after .*: failed with exit code/.test(line));
+  const hasHookFailed = result.log.some((line) => /hook \S+ after .*: (failed with exit code|printed more than)/.test(line));
   if (title === 'cancelled' && cancelledAt !== undefined)
     return [...broken, ...listCancellationProblems(result, actions.length > 0 || hasHookFailed || expect.run !== 'finished')];
   // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
