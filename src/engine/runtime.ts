@@ -270,6 +270,8 @@ export interface NodePatchStage {
   readFinalGuestState(context: RunContext): Promise<PostRunGuestCheck | undefined>;
   /** Compares the kernel logs of the rebooted nodes once more, when the run ends. */
   listFinalKernelProblems(context: RunContext): Promise<readonly HealthProblem[]>;
+  /** Lists the guests that the HA manager has given up, when a run is cancelled. */
+  listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Lists the Ceph daemons that patched nodes have lost by the end of the run. */
   listFinalCephProblems(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */

@@ -29,7 +29,7 @@ import {
 } from './message-facts.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootNotification } from './reboot-message.ts';
-import { formatMachineCounts, describeFailedMachines, formatRunOutcome } from '../report/status/results.ts';
+import { formatMachineCounts, describeProblems, formatRunOutcome } from '../report/status/results.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
 import { formatDrainOutcome, formatMaintenanceDuration, getDrainStatus } from '../report/status/drain-status.ts';
 import { buildDrainReminderNotification, buildNodeDrainedNotification } from './drain-messages.ts';
@@ -118,7 +118,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         ...getNotificationRunFields(state, at),
         kind: 'abandoned',
         severity: event.outstanding.length === 0 && !hasRunFailures(state) ? 'warning' : 'error',
-        outcome: `${[formatDrainOutcome(state) ?? (event.refused === undefined ? 'cancelled' : `refused: ${event.refused}`), ...describeFailedMachines(state)].join(', ')}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
+        outcome: `${[formatDrainOutcome(state) ?? (event.refused === undefined ? 'cancelled' : `refused: ${event.refused}`), ...describeProblems(state)].join(', ')}, ${event.outstanding.length === 0 ? 'temporary changes undone' : `${pluralize(event.outstanding.length, 'change')} to revert manually`}`,
         text: [
           ...(state.manualNode === undefined
             ? ['Updates that were already installed are not rolled back, unless they broke a guest.']
@@ -296,7 +296,7 @@ function buildHandoverMessage(state: RunState, node: string, outstanding: readon
     ...getNotificationRunFields(state, atMs),
     kind: 'abandoned',
     severity: hasRunFailures(state) ? 'error' : 'warning',
-    outcome: [`cancelled for the rollback of ${node}`, ...describeFailedMachines(state)].join(', '),
+    outcome: [`cancelled for the rollback of ${node}`, ...describeProblems(state)].join(', '),
     text: outstanding.length === 0 ? '' : `The rollback undoes the changes that keep ${node} out of service. Undo any others by hand.`,
     facts: toNotificationFacts(
       ...outstanding.map((text): NameValuePair => ['still in place', text]),

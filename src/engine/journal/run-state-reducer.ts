@@ -244,7 +244,12 @@ function reduceEvent(
       return {
         phase: 'abandoned',
         pauses: closeOpenPauses(state, at),
-        ...omitUndefined({ refused: event.refused, handedOver: event.handedOver, unfinished: event.unfinished }),
+        ...omitUndefined({
+          refused: event.refused,
+          handedOver: event.handedOver,
+          unfinished: event.unfinished,
+          unhealthy: event.unhealthy,
+        }),
       };
     default:
       throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);

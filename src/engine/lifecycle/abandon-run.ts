@@ -43,12 +43,13 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   await endAllDisruptions(context, 'cancelled');
   await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);
   const [kernels] = await Promise.all([context.runtime.stages.nodes.listFinalKernelProblems(context), removeFinishedUnits(context)]);
-  for (const { subject, problem } of [...damaged, ...kernels])
-    await context.record({ type: 'warned', subject, headline: problem, advice: '' });
+  const unhealthy = [...damaged, ...kernels];
+  for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });
   await context.record({
     type: 'run.abandoned',
     outstanding: context.state().temporaryChanges.map(formatUnrevertedChange),
     ...(unfinished.length === 0 ? {} : { unfinished }),
+    ...(unhealthy.length === 0 ? {} : { unhealthy }),
     ...omitUndefined({ by, refused, handedOver: context.runtime.replacedBy?.node }),
   });
   await clearControlRequest(store);

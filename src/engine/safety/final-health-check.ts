@@ -51,7 +51,8 @@ export async function checkHealthAfterCancellation(context: RunContext): Promise
   const baselines = listRunBaselines(context).filter(
     ({ title, guest }) => !isAwaitingOwnVerification(title, context) && (guest === undefined || !stopped.includes(guest.vmid)),
   );
-  return waitForRecovery(buildRecoveryTargets(baselines, true, context), { purpose: 'report', timeoutMs }, context);
+  const unresponsive = await waitForRecovery(buildRecoveryTargets(baselines, true, context), { purpose: 'report', timeoutMs }, context);
+  return [...(await context.runtime.stages.nodes.listFailedHaGuests(context)), ...unresponsive];
 }
 
 function listTargets(context: RunContext): readonly RecoveryProbeTarget[] {

@@ -237,6 +237,7 @@ export type RunEvent =
       readonly type: 'run.abandoned';
       readonly outstanding: readonly string[];
       readonly unfinished?: readonly UnfinishedMachine[];
+      readonly unhealthy?: readonly HealthProblem[];
       readonly by?: string;
       readonly refused?: string;
       /** The node whose rollback has ended the run. That rollback takes over the changes that keep the node out of service. */

@@ -198,8 +198,8 @@ export function formatRunOutcome(state: RunState): string {
     case 'paused':
       return `paused: ${state.paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
-      if (getRunOutcome(state) === 'refused') return [`refused: ${state.refused ?? ''}`, ...describeFailedMachines(state)].join(', ');
-      return ['cancelled', ...describeFailedMachines(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
+      if (getRunOutcome(state) === 'refused') return [`refused: ${state.refused ?? ''}`, ...describeProblems(state)].join(', ');
+      return ['cancelled', ...describeProblems(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
     case 'finished': {
       const texts = [...describeProblems(state), ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome])];
       const scope = state.targets === undefined ? '' : ` (${describeTargets(state.targets)})`;
@@ -227,7 +227,7 @@ function listFailedMachines(state: RunState): readonly string[] {
 }
 
 /** Returns a phrase such as `ct 111 (shop) failed`, unless no machine has failed. */
-export function describeFailedMachines(state: RunState): readonly string[] {
+function describeFailedMachines(state: RunState): readonly string[] {
   const failed = listFailedMachines(state);
   return failed.length === 0 ? [] : [`${failed.length > 3 ? pluralize(failed.length, 'machine') : formatList(failed)} failed`];
 }

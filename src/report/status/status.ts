@@ -104,7 +104,8 @@ function formatClosingNotes(state: RunState, width: number): readonly string[] {
     ...listSkippedUpdatesOfPlannedMachines(state.plan).map(({ subject, why }) => `${subject}: ${why}`),
     ...summarizeCveResults(state.cves),
     ...(isRunOver(state) ? formatGuestDowntimes(state) : []),
-    ...(state.unhealthy ?? []).map(formatHealthProblem),
+    // A cancelled run lists its health problems among its warnings.
+    ...(state.phase === 'abandoned' ? [] : (state.unhealthy ?? []).map(formatHealthProblem)),
   ];
   return texts.length === 0 ? [] : ['', ...texts.flatMap((text) => wrapWithIndent('', text, width))];
 }

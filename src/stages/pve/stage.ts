@@ -16,6 +16,7 @@ import { applyAcceptances } from '../../gates/acceptance.ts';
 import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
+import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
 import { listFinalCephProblems } from './steps/late-ceph-failures.ts';
 import { listFinalKernelProblems } from './steps/kernel-errors.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
@@ -46,6 +47,7 @@ export const pveStage: NodePatchStage = {
   readFinalGuestState: verifyGuestsAfterRun,
   listFinalKernelProblems,
   listFinalCephProblems,
+  listFailedHaGuests,
   readVotes: readQuorumVotes,
   planRevertSteps,
   planRevertStepsAtPause,
