@@ -111,3 +111,50 @@ for (const [config, expected] of [
     const program = await createProgram(world, config);
     assert.match((await program.calls(['updates', 'nas', '--refresh'])).out, expected);
   });
+
+test('a cancelled run has failed if it leaves a guest that the HA manager cannot start', async () => {
+  const program = await createProgram({ due: ['pve2'], guests: { 111: { kind: 'lxc', name: 'app', on: 'pve2', ha: {} } } }, {});
+  program.world.guest(111).failsToStart = true;
+  await program.runs();
+  await program.calls(['cancel']);
+  const { exit, out } = await program.calls(['status']);
+  assert.match(out, /cancelled/);
+  assert.equal(exit, 6);
+  assert.match(out, /ct 111 \(app\): the HA manager has stopped trying to start it/);
+});
+
+test('a run that is over before the command first sees it still prints its outcome', async () => {
+  const program = await createProgram({ due: ['pve3'] }, { nodes: { pve3: { patch: false } } });
+  const runs = new Set<string>();
+  for (let count = 0; count < 6; count++) {
+    const { out } = await program.calls(['run', '--yes', 'pve3', '--json']);
+    const { outcome, run } = JSON.parse(out) as { readonly outcome: string; readonly run: string };
+    assert.equal(outcome, 'finished');
+    runs.add(run);
+  }
+  assert.equal(runs.size, 6);
+});
+
+test('why-not says why a listed guest is not patched, and does not promise to patch any other', async () => {
+  const guests = { 201: container('app', 'pve2', { pending: [] }) };
+  const program = await createProgram({ due: ['pve2'], guests }, { guests: { patch: { app: true } } });
+  assert.match((await program.calls(['why-not', '201'])).out, /nothing pending/);
+  assert.equal((await program.calls(['why-not', '102'])).out, 'Nothing prevents 102 from being migrated.\n');
+});
+
+test('a pause ends HA maintenance if a name server is stuck in it, although that restarts the other one', async () => {
+  const nameServer = (name: string) => ({ kind: 'lxc', name, on: 'pve2', ha: {}, inside: { services: ['unbound.service'] } });
+  const program = await createProgram(
+    {
+      due: ['pve2'],
+      nodes: { pve1: { files: { '/etc/resolv.conf': 'nameserver 10.98.0.110\nnameserver 10.98.0.111\n' } } },
+      guests: { 110: nameServer('dns1'), 111: nameServer('dns2') },
+      ha: { rules: [{ services: ['ct:110', 'ct:111'], nodes: ['pve2'] }] },
+    },
+    {},
+  );
+  program.world.guest(110).refusal = 'guest agent refuses';
+  await program.runs();
+  assert.match((await program.calls(['status'])).out, /cannot move it off pve2/);
+  assert.doesNotMatch((await program.calls(['changes'])).out, /maintenance/);
+});
