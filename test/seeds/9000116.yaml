@@ -5,7 +5,7 @@
 # config: {"drain":"when-rebooting","reboot":"never","return_guests":true,"limits":{"moves_at_once":4},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","102":"shutdown","300":"shutdown"},"patch":{}},"reboot_by":"soft","moved_packages":"go-on","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":302,"name":"guest302"},"files":{"kind":"omv","vmid":101,"name":"guest101"}},"windows":["sun 04:00-04:50","sun 05:15-05:49","daily 07:00-02:00"],"time_zone":"UTC","reboot_by_node":{"pve3":"quick"}}
 # started by the timer, without an approval
 # swarm: login, power off, storage, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: long backup, client work, alert; after a warning: cancel; after a pause: repository moves
-intent: Whatever goes wrong, nothing must break, and in the end the run must finish
+intent: Whatever goes wrong, nothing must break, and the cancelled run must end as cancelled
 world: empty
 own-node: pve3
 seed: 9000116
@@ -277,4 +277,4 @@ chance:
   starts-over: false
   edits: guest-hook
 expect:
-  run: finished
+  run: abandoned
