@@ -5,7 +5,7 @@
 import { type GuestFacts, formatGuestTitle, isKnownToBeRunning, getHaServiceId, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../model/cluster/cluster-state.ts';
 
-export function listHaServices({ ha }: ClusterState): readonly HaServiceFacts[] {
+export function listHaServices({ ha }: Pick<ClusterState, 'ha'>): readonly HaServiceFacts[] {
   return ha.known && ha.value.kind === 'used' ? ha.value.services : [];
 }
 

@@ -66,11 +66,20 @@ export async function readNameServerDependencies(
   const servers = isOutdated ? (await context.refreshClusterState()).nameServers : cached;
   if (servers === undefined) return [];
   if (!servers.known) return [unknownValue(`cannot determine which guests are name servers: ${servers.why}`)];
-  if (!servers.value.some((server) => server.vmid === vmid)) return [];
+  if (!servers.value.some((server) => server.vmid === vmid))
+    return isAwaitingStatus(vmid, cluster) && servers.value.some((server) => mayBeServer(vmid, server, context))
+      ? [unknownValue('it may be a name server, and its node has not reported its status yet')]
+      : [];
   const interrupted = [vmid, ...(circumstances.together ?? [])];
   const others = servers.value.filter((server) => server.vmid === undefined || !interrupted.includes(server.vmid));
   const observed = await Promise.all(others.map((server) => observeServer(server, interrupted, cluster, circumstances, context)));
   return [knownValue({ kind: 'name-server', ...omitUndefined({ outage: findNameServerBlocker(observed) }) })];
+}
+
+function isAwaitingStatus(vmid: number, cluster: ClusterState): boolean {
+  return valueOrDefault(cluster.guests, []).some(
+    (guest) => guest.vmid === vmid && !guest.status.known && getNodeOrThrow(cluster, guest.node).online,
+  );
 }
 
 /** A guest may be reported as running for this long after it has stopped. */

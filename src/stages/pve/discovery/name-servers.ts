@@ -3,10 +3,11 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { isDnsServerResponding } from '../../../clients/linux/service-check.ts';
 import type { ClusterState, NameServerLocation } from '../../../model/cluster/cluster-state.ts';
-import { isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
+import { listHaServices } from './ha-settled.ts';
 import type { GuestAndHaState } from './observe-guests.ts';
 import { tryRead } from './try-read.ts';
 
@@ -21,7 +22,7 @@ const contactTimeoutMs = 500;
  */
 export async function locateNameServers(
   addresses: QueryResult<readonly string[]>,
-  view: Pick<GuestAndHaState, 'guests' | 'macs'>,
+  view: Pick<GuestAndHaState, 'guests' | 'macs' | 'ha'>,
   local: HostShell,
   ports: Pick<Ports, 'net' | 'clock'>,
   previous: ClusterState['nameServers'],
@@ -35,7 +36,7 @@ export async function locateNameServers(
       const earlier = before?.find((server) => server.address === address);
       const vmid = view.macs.get(neighbours.get(address) ?? '') ?? earlier?.vmid;
       if (vmid !== undefined) return { address, vmid };
-      const stopped = guests.filter(mayBeDown).map((guest) => guest.vmid);
+      const stopped = guests.filter((guest) => mayBeDown(guest) || wasRestartedForHaMaintenance(guest, view.ha)).map((guest) => guest.vmid);
       const stoppedVmids = stopped.filter((one) => earlier?.stoppedVmids?.includes(one) ?? true);
       return { address, stoppedVmids, missingSinceMs: earlier?.missingSinceMs ?? ports.clock.now() };
     });
@@ -48,6 +49,14 @@ export async function locateNameServers(
 /** The reported status is up to ten seconds old, so a guest that is being moved may be down although it is reported as running. */
 function mayBeDown(guest: GuestFacts): boolean {
   return !guest.template && (!isKnownToBeRunning(guest) || guest.lock === 'migrate' || (guest.ha?.crmState ?? 'started') !== 'started');
+}
+
+/** The HA manager reports such a container as started before it runs on its new node. */
+function wasRestartedForHaMaintenance(guest: GuestFacts, ha: ClusterState['ha']): boolean {
+  return (
+    guest.kind === 'lxc' &&
+    listHaServices({ ha }).some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode !== undefined)
+  );
 }
 
 async function readNeighbours(addresses: readonly string[], local: HostShell, ports: Pick<Ports, 'net'>): Promise<Map<string, string>> {

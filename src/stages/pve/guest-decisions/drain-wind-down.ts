@@ -1,5 +1,6 @@
 /** Winds a drain down because the run has to pause or was cancelled. No further guest leaves, and operations in progress finish. */
 import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { isNameServer } from '../../../gates/name-servers.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
@@ -19,12 +20,13 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   if (pause === undefined && request !== 'stop' && request !== 'pause') return undefined;
   const why = pause?.reason.headline ?? `asked to ${request}`;
   // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
-  const down = request === 'stop' ? [] : listGuestsToRestart(situation);
+  // A cancellation starts them later, except for a name server, because the end of HA maintenance may have to wait for that.
+  const down = listGuestsToRestart((guest) => request !== 'stop' || isNameServer(guest, situation.cachedCluster), situation);
   const unfinished =
     (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().cluster, situation)) ??
     waitForOperations(step, why, situation) ??
     waitForStorageServer(why, situation) ??
-    waitForLockedGuests(step, down, why, situation);
+    (request === 'stop' ? undefined : waitForLockedGuests(step, down, why, situation));
   if (unfinished !== undefined) return unfinished;
   if (request === 'stop') return end({ kind: 'error', error: new CancelRequestedError(`asked to stop in ${step.id}`) });
   return end({ kind: 'error', error: pause ?? createRequestedPause(step, situation) });
@@ -59,9 +61,10 @@ function waitForStorageServer(why: string, situation: Situation): GuestDecision 
 }
 
 /** The guests are only listed if the journal shows an unfinished move. */
-function listGuestsToRestart(situation: Situation): readonly GuestMidMove[] {
-  if (situation.run.guests.every(({ vmid }) => getOfflineMovePhase(deriveGuestState(situation, vmid)) === undefined)) return [];
-  return listGuestsDownMidMove(situation).filter(({ guest }) => !isLost(situation, guest.vmid));
+function listGuestsToRestart(isWanted: (guest: { readonly vmid: number }) => boolean, situation: Situation): readonly GuestMidMove[] {
+  if (situation.run.guests.filter(isWanted).every(({ vmid }) => getOfflineMovePhase(deriveGuestState(situation, vmid)) === undefined))
+    return [];
+  return listGuestsDownMidMove(situation).filter(({ guest }) => isWanted(guest) && !isLost(situation, guest.vmid));
 }
 
 function waitForLockedGuests(step: DrainStep, down: readonly GuestMidMove[], why: string, situation: Situation): GuestDecision | undefined {

@@ -47,7 +47,12 @@ export async function moveNameServerBeforeHaMaintenance(
     const { cluster } = await refreshClusterState(context);
     const atRisk = listNameServersAtRiskInHaMaintenance(node, cluster, context.runtime.config);
     if (atRisk.some((guest) => hasBegunToLeave(guest, cluster))) return undefined;
-    return atRisk.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target, cluster })))[0];
+    const movable = atRisk.filter((guest) => listTargetsBeforeHaMaintenance(guest, cluster).length > 0);
+    const [due] = movable.flatMap((guest) => chooseTarget(guest, cluster, context).map((target) => ({ guest, target, cluster })));
+    // For some seconds after the local node's boot, the other nodes' memory and storages are unknown.
+    if (due === undefined && movable.length > 0)
+      throw new StepNotAllowedError(`a name server must leave first, and no node can take ${movable.map(formatGuestTitle).join(' or ')}`);
+    return due;
   };
   const move = await findDueMove();
   if (move === undefined) return;

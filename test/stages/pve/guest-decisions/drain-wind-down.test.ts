@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeHaActivity } from '../../../../src/stages/pve/guest-decisions/drain-wind-down.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
 import { node, service } from '../../../builders.ts';
 import {
   buildDrainSituation,
@@ -35,6 +36,7 @@ const server = (end: 'timed-out' | 'failed' | 'arrived', minutesAgo = 5, how = '
 const waitsForServer = 'wait: too slow; waiting for vm 100 (nas), which provides storage, to shut down';
 const halted = (vmid: number) => [change('guest-stopped', vmid, 'pve1'), operation(`halt ${vmid} pve1`, 'arrived')];
 const down = { guests: [on('pve1', 101, stopped)], journal: halted(101) };
+const nameServers = knownValue([{ address: '192.0.2.53', vmid: 102 }]);
 const locked = {
   guests: [101, 102].map((vmid) => on('pve1', vmid, { ...stopped, lock: 'backup' })),
   journal: [...halted(101), ...halted(102)],
@@ -116,6 +118,21 @@ testDecisions([
     'start 102 pve1>pve1',
   ],
   ['a cancellation leaves that to its own clean-up', { ...down, ...asked('stop') }, 'throw CancelRequestedError: ...'],
+  [
+    'a cancellation first restarts only a name server',
+    {
+      guests: [101, 102].map((vmid) => on('pve2', vmid, stopped)),
+      journal: [101, 102].flatMap((vmid) => [...halted(vmid), operation(`offline-migration ${vmid} pve1 pve2`, 'arrived')]),
+      ...asked('stop'),
+      cluster: { nameServers },
+    },
+    'start 102 pve2>pve2',
+  ],
+  [
+    'but does not wait for one that is locked',
+    { ...locked, ...asked('stop'), cluster: { nameServers } },
+    'throw CancelRequestedError: ...',
+  ],
   ['a lost guest is not tried again', { ...down, ...pausing, attempts: { 101: { outcome: { kind: 'lost' } } } }, paused],
   [
     'also if another guest is down',
