@@ -107,7 +107,9 @@ function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | un
   const hasLeft = (guest: GuestFacts) =>
     planned.some(({ vmid }) => vmid === guest.vmid) ||
     services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
-  return valueOrDefault(cluster.guests, []).filter((guest) => guest.node !== node && mayGuestBeRunning(guest) && hasLeft(guest));
+  // A guest that HA is starting still shows as stopped, but will be running when it is moved back.
+  const mayRun = (guest: GuestFacts) => mayGuestBeRunning(guest) || guest.ha?.crmState === 'started';
+  return valueOrDefault(cluster.guests, []).filter((guest) => guest.node !== node && mayRun(guest) && hasLeft(guest));
 }
 
 function describeStepMachine(step: Step, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {

@@ -69,6 +69,11 @@ export function isNameServer({ vmid }: Pick<GuestFacts, 'vmid'>, { nameServers }
   return nameServers?.known === true && nameServers.value.some((server) => server.vmid === vmid);
 }
 
+/** A name server that has been down since this process began is only known to be one of the stopped guests. */
+export function mayBeNameServer({ vmid }: Pick<GuestFacts, 'vmid'>, { nameServers }: ClusterState): boolean {
+  return nameServers?.known === true && nameServers.value.some((server) => server.vmid === vmid || server.stoppedVmids?.includes(vmid));
+}
+
 /**
  * Lists the name servers that the node's HA maintenance would restart while the others are down. The HA manager moves all its containers
  * when maintenance begins and again when it ends, so the run cannot order those moves.

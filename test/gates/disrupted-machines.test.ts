@@ -150,3 +150,15 @@ test('describes nodes, machines, devices and guests with the cause of their disr
     { kind: 'guest', title, name: 'stops', turn: title, guest: { vmid: 202, kind: 'qemu', node: 'pve1', tags: [] }, configKey: 'backup' },
   ]);
 });
+
+test('the end of maintenance disrupts a stopped container only if the HA manager is starting it', () => {
+  const listWithHaState = (crmState: 'started' | 'error') => {
+    const status = knownValue({ kind: 'stopped' } as const);
+    const guests = mapQueryResult(clusterState.guests, (all) =>
+      all.map((guest) => ({ ...guest, node: 'pve2', status, ...(guest.ha && { ha: { ...guest.ha, crmState } }) })),
+    );
+    return listNames(nodeStep('maintenance-off'), { ...clusterState, guests });
+  };
+  assert.deepEqual(listWithHaState('started'), ['managed']);
+  assert.deepEqual(listWithHaState('error'), []);
+});

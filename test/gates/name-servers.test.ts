@@ -5,6 +5,7 @@ import {
   isNameServer,
   listNameServersAtRiskInHaMaintenance,
   listTargetsBeforeHaMaintenance,
+  mayBeNameServer,
   type OtherNameServer,
 } from '../../src/gates/name-servers.ts';
 import type { ClusterState, HaRule } from '../../src/model/cluster/cluster-state.ts';
@@ -72,6 +73,18 @@ for (const [title, located, expected] of [
   test(`a guest ${expected ? 'is' : 'is not'} recognised as a name server if ${title}`, () => {
     assert.equal(isNameServer({ vmid: 153 }, { ...clusterState(), ...located }), expected);
   });
+
+test('a guest may be a name server if it is one, or was stopped while one could not be found', () => {
+  const servers = knownValue([
+    { address: '192.0.2.53', vmid: 153 },
+    { address: '192.0.2.54', stoppedVmids: [154], missingSinceMs: 0 },
+  ]);
+  const listCandidates = (located: Pick<ClusterState, 'nameServers'>) =>
+    [153, 154, 155].filter((vmid) => mayBeNameServer({ vmid }, { ...clusterState(), ...located }));
+  assert.deepEqual(listCandidates({ nameServers: servers }), [153, 154]);
+  assert.deepEqual(listCandidates({ nameServers: unknownValue('no neighbour table') }), []);
+  assert.deepEqual(listCandidates({}), []);
+});
 
 const container = (vmid: number, more: Parameters<typeof guest>[1] = {}) => guest(vmid, { kind: 'lxc', ...more });
 const haContainer = (vmid: number, more: Partial<GuestFacts> = {}) =>

@@ -142,7 +142,8 @@ function getActivity(
   const mayBeStuck = guest.node === maintenanceNode && !mayGuestBeRunning(guest);
   if (isBeingRestartedByHa(guest, cluster, leavingMaintenance, context)) return mayBeStuck ? 'restarted' : 'moving';
   if (starting.includes(guest.vmid)) return 'awaiting-start';
-  const hasFailedToStart = guest.ha?.crmState === 'error' || (last?.how === 'start' && last.end === 'stayed');
+  const hasFailedToStart =
+    guest.ha?.crmState === 'error' || (last?.end === 'stayed' && (last.how === 'start' || (last.down === true && !isOptional)));
   if (hasFailedToStart && (isOptional || (maintenanceNode !== undefined && !mayGuestBeRunning(guest)))) return 'stranded';
   // A drain journals a guest as stopped during an offline move too, and it starts such a guest again by itself.
   if (last !== undefined && (last.how === 'halt' || last.how === 'offline-migration') && last.end === 'arrived') return 'awaiting-start';

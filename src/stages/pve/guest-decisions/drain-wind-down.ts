@@ -1,6 +1,6 @@
 /** Winds a drain down because the run has to pause or was cancelled. No further guest leaves, and operations in progress finish. */
 import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
-import { isNameServer } from '../../../gates/name-servers.ts';
+import { mayBeNameServer } from '../../../gates/name-servers.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
@@ -21,7 +21,7 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   const why = pause?.reason.headline ?? `asked to ${request}`;
   // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
   // A cancellation starts them later, except for a name server, because the end of HA maintenance may have to wait for that.
-  const down = listGuestsToRestart((guest) => request !== 'stop' || isNameServer(guest, situation.cachedCluster), situation);
+  const down = listGuestsToRestart((guest) => request !== 'stop' || mayBeNameServer(guest, situation.cachedCluster), situation);
   const unfinished =
     (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().cluster, situation)) ??
     waitForOperations(step, why, situation) ??
