@@ -3,7 +3,7 @@ import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../model/guests/evacuation-method.ts';
-import { formatGuestTitle, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../model/guests/guest.ts';
+import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../model/guests/guest.ts';
 import { toSelectableGuest } from '../model/guests/selector.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Plan } from '../model/plan/plan.ts';
@@ -107,8 +107,7 @@ function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | un
   const hasLeft = (guest: GuestFacts) =>
     planned.some(({ vmid }) => vmid === guest.vmid) ||
     services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
-  // A guest that HA is starting still shows as stopped, but will be running when it is moved back.
-  const mayRun = (guest: GuestFacts) => mayGuestBeRunning(guest) || guest.ha?.crmState === 'started';
+  const mayRun = (guest: GuestFacts) => mayGuestBeRunning(guest) || isBeingStartedByHa(guest);
   return valueOrDefault(cluster.guests, []).filter((guest) => guest.node !== node && mayRun(guest) && hasLeft(guest));
 }
 

@@ -282,3 +282,8 @@ export function getGuestUid({ config }: Pick<GuestFacts, 'config'>): string | un
 export function isVmidReused(uid: string | undefined, current: Pick<GuestFacts, 'config'>): boolean {
   return uid !== undefined && (getGuestUid(current) ?? uid) !== uid;
 }
+
+/** Such a guest shows as stopped, but the HA manager treats it as running, and it may already be. */
+export function isBeingStartedByHa(guest: GuestFacts): boolean {
+  return guest.ha?.requested === 'started' && guest.ha.crmState === 'started' && !mayGuestBeRunning(guest);
+}

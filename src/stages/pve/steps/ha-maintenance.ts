@@ -3,14 +3,14 @@
  * HA manager and of the node's local resource manager (LRM).
  */
 import { requestHaServiceStateChange, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
-import { mayGuestBeRunning, getHaServiceId } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, getHaServiceId } from '../../../model/guests/guest.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
-import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
+import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
-import { knownValue } from '../../../model/query-result.ts';
+import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
-import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
+import { catchTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -55,6 +55,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async (step, _remembered, context) => {
     const { node } = step;
+    await assertNoHaGuestIsStarting(node, context);
     assertHaTargetsOnSuitableRelease(node, context);
     await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
     await moveStorageServersBeforeHaMaintenance(step, context);
@@ -183,6 +184,16 @@ export async function withdrawInheritedHaMaintenanceRequest(node: string, contex
     headline: `cannot withdraw an earlier request for HA maintenance, so HA may restart a container that is in use (${error.message})`,
     advice: `avoid backups and file transfers to the HA containers of ${node} until they have moved`,
   });
+}
+
+/** Policies and dependencies are only applied to running guests, so maintenance would move a starting one regardless of them. */
+async function assertNoHaGuestIsStarting(node: string, context: RunContext): Promise<void> {
+  const findStarting = ({ guests }: ClusterState) =>
+    valueOrDefault(guests, []).find((guest) => guest.node === node && isBeingStartedByHa(guest));
+  if (findStarting(context.getClusterState()) === undefined) return;
+  const starting = findStarting((await refreshClusterState(context)).cluster);
+  if (starting !== undefined) throw new StepNotAllowedError(`the HA manager is still starting ${formatGuestTitle(starting)}`);
+  await context.refreshClusterState();
 }
 
 /**
