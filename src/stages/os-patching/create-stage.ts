@@ -37,6 +37,7 @@ import {
   type StageSpecificPatchStepsByPhase,
 } from './plan-machine.ts';
 import { explainOutdatedPlan } from './outdated-plan.ts';
+import { explainReplacedGuest } from './replaced-guest.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
 import { selectTargets } from './select-targets.ts';
 
@@ -128,7 +129,9 @@ export function createOsPatchingStage(
       const cluster = context.getClusterState();
       const hold = findNodeHoldForStep(machinePlan.steps[0], cluster);
       if (hold !== undefined) return `${hold.why}; next: ${hold.remedy}`;
-      const why = explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests);
+      const why =
+        explainReplacedGuest(machinePlan.steps[0], cluster.guests) ??
+        explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests);
       return why && `${why}; next: to plan it again: proxroll ${formatCommandWithTargets('run', context.state().targets)}`;
     },
     undo: async (step, failure, context) =>

@@ -2,12 +2,18 @@
  * Compares the steps that were planned for a machine with today's configuration. Both the configuration and a guest's tags may have been
  * edited while the run was paused.
  */
-import { decideGuestSelection, describePatchConflict, findPatchConflict, listSelectingKeys } from '../../config/guest-patching.ts';
+import {
+  decideGuestSelection,
+  describePatchConflict,
+  findGuestConfigByVmid,
+  findPatchConflict,
+  listSelectingKeys,
+} from '../../config/guest-patching.ts';
 import { findMachineConfig, getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { findUnmatchedSelectors } from '../../config/selector-problems.ts';
 import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
-import type { SelectableGuest } from '../../model/guests/selector.ts';
+import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 
@@ -20,7 +26,12 @@ export function explainOutdatedPlan(
   const [first] = steps;
   if (first === undefined) return undefined;
   const machine = withCurrentGuest(first, guests);
-  if (findMachineConfig(config, machine) === undefined) {
+  const entry = findMachineConfig(config, machine);
+  const name = machine.plannedGuest && findGuestName(machine.plannedGuest);
+  const expectedName = first.guest && (entry ?? findGuestConfigByVmid(config, first.guest.vmid))?.name;
+  if (name !== undefined && expectedName !== undefined && name !== expectedName)
+    return `the configuration now expects the name ${expectedName}`;
+  if (entry === undefined) {
     const guest = machine.plannedGuest;
     if (guest === undefined) return undefined;
     const conflict = findPatchConflict(config, guest);

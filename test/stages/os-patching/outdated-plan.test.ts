@@ -34,6 +34,7 @@ const cases: readonly (readonly [string, object, readonly MachineStep[], string 
     'guests.patch.ap excludes a guest that does not exist',
   ],
   ['ignores other entries that match nothing', patch({ all: true, 'tag:x': false, old: { snapshot: true } }), [full], undefined],
+  ['refuses a guest whose entry has another name', patch({ 201: 'shop' }), [full], 'the configuration now expects the name shop'],
   ['allows a guest under machines', { machines: { app: { kind: 'linux', vmid: 201, name: 'app' } } }, [full], undefined],
   ['refuses an upgrade without its snapshot', patch({ all: { snapshot: 'keep' } }), [full], noSnapshot],
   ['refuses an update command without its snapshot', patch({ all: { snapshot: true } }), [step('update-app')], noSnapshot],

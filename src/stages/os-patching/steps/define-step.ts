@@ -28,6 +28,7 @@ import { hasMachineChanged, isStepOfKind, isUpgradeStep, listTurnSteps } from '.
 import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
 import { findNodeHoldForStep } from '../node-hold.ts';
 import { explainOutdatedPlan } from '../outdated-plan.ts';
+import { explainReplacedGuest } from '../replaced-guest.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
 export async function refreshMachineConnectionTarget(step: MachineStep, context: RunContext): Promise<void> {
@@ -53,12 +54,10 @@ async function assertGuestNotReplaced({ node: title, guest, guestUid }: MachineS
   const current = (await runQuery(getLocalShell(context), guestConfigsQuery)).get(guest.vmid);
   if (current?.config.known !== true) throw new UnreadableStateError(`cannot read the configuration of ${title}`);
   if (isVmidReused(guestUid, current))
-    throw createMachineGonePause(
-      title,
-      `a guest with another uid now has the VMID ${guest.vmid}`,
-      'check whether the new guest is meant to be patched; the next run plans it anew',
-    );
+    throw createMachineGonePause(title, `a guest with another uid now has the VMID ${guest.vmid}`, replacedGuestAdvice);
 }
+
+const replacedGuestAdvice = 'check whether the new guest is meant to be patched; the next run plans it anew';
 
 /** The configuration may have been edited since the guest was planned. */
 function assertSettingsAgree(step: MachineStep, { runtime: { config } }: RunContext): void {
@@ -73,10 +72,13 @@ function assertSettingsAgree(step: MachineStep, { runtime: { config } }: RunCont
   });
 }
 
-/** A turn may be paused after it has begun. Once the machine has changed, it is safer to complete the turn. */
+/** A turn may be paused after it has begun. Once the machine has changed, it is safer to complete the turn, but not on another guest. */
 function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   const state = context.state();
-  if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'restart')) || hasMachineChanged(step.node, state)) return;
+  if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'restart'))) return;
+  const replaced = explainReplacedGuest(step, context.getClusterState().guests);
+  if (replaced !== undefined) throw createMachineGonePause(step.node, replaced, replacedGuestAdvice);
+  if (hasMachineChanged(step.node, state)) return;
   const hold = findNodeHoldForStep(step, context.getClusterState());
   if (hold !== undefined)
     throw new PauseError('check.blocked', { headline: `${step.node} was left unchanged`, evidence: hold.why, advice: hold.remedy ?? '' });
