@@ -1,6 +1,7 @@
 /** Compares the selectors in the configuration with the guests that exist. */
 import {
   findGuestName,
+  formatGuestSelector,
   matchGuestSelector,
   parseGuestSelector,
   type GuestSelector,
@@ -47,13 +48,33 @@ export interface UnmatchedSelector extends SelectorUse {
 export function findUnmatchedSelectors(
   config: Pick<Config, 'guests' | 'hooks'>,
   guests: readonly SelectableGuest[],
+  isWanted: (use: SelectorUse) => boolean = () => true,
 ): readonly UnmatchedSelector[] {
   const vmids = new Set(guests.map(({ vmid }) => vmid));
   const isUnmatched = (selector: GuestSelector): boolean =>
     selector.kind === 'vmid' ? !vmids.has(selector.vmid) : guests.every((guest) => matchGuestSelector(selector, guest) === 'no-match');
   return listSelectorUses(config)
-    .filter(({ selector }) => isUnmatched(selector))
-    .map((use) => ({ ...use, isGroup: !['vmid', 'name'].includes(use.selector.kind), why: explainNoMatch(use.selector, guests) }));
+    .filter((use) => isWanted(use) && isUnmatched(use.selector))
+    .map((use) => ({ ...use, isGroup: isGroupSelector(use.selector), why: explainNoMatch(use.selector, guests) }));
+}
+
+function isGroupSelector({ kind }: GuestSelector): boolean {
+  return kind !== 'vmid' && kind !== 'name';
+}
+
+function protectsSingleGuest({ selector, isSelecting }: SelectorUse): boolean {
+  return !isSelecting && !isGroupSelector(selector);
+}
+
+/** Lists the VMIDs and names in the entries that may protect a guest. A run records them when it begins. */
+export function listProtectedGuests(config: Pick<Config, 'guests' | 'hooks'>): readonly string[] {
+  const uses = listSelectorUses(config).filter(protectsSingleGuest);
+  return [...new Set(uses.map(({ selector }) => formatGuestSelector(selector)))];
+}
+
+/** If such an entry matches no guest, it is mistyped. One that was there at the start has lost its guest to a deletion or a new name. */
+export function isProtectionAddedSinceStart(use: SelectorUse, protectedAtStart: readonly string[] = []): boolean {
+  return protectsSingleGuest(use) && !protectedAtStart.includes(formatGuestSelector(use.selector));
 }
 
 function explainNoMatch(selector: GuestSelector, guests: readonly SelectableGuest[]): string {

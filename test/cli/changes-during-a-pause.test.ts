@@ -63,3 +63,41 @@ test('does not restart a new guest with the VMID of one that was already upgrade
   assert.equal((await resume(program)).exit, 6);
   assertUnchanged(program, 202);
 });
+
+const localDisks = { due: ['pve2', 'pve3'], guests: { 102: { storage: 'local' }, 103: { storage: 'local' } } };
+
+test('pauses before the next node if a policy that was added during the pause is mistyped', async () => {
+  const program = await pauseAt('pve/pve2/upgrade', localDisks, { guests: { policy: { all: 'shutdown' } } });
+  program.config = 'guests: { policy: { all: shutdown, maill: block } }';
+  const { exit, status } = await resume(program);
+  assert.equal(exit, 4);
+  assert.match(status, /no guest is called maill: did you mean mail\?/);
+  assert.deepEqual(program.world.guest(103).interruptions, []);
+
+  program.config = 'guests: { policy: { all: shutdown } }';
+  assert.equal((await resume(program)).exit, 0);
+});
+
+test('continues if a guest that had its own entries from the start was deleted during the pause', async () => {
+  const world = { ...twoContainers, due: ['pve2', 'pve3'] };
+  const program = await pauseAt('pve/pve2/upgrade', world, {
+    guests: { policy: { mail: 'restart' }, patch: { 'type:ct': true, mail: false } },
+  });
+  program.world.guests.delete(program.world.guest(103));
+  assert.equal((await resume(program)).exit, 0);
+  assert.deepEqual(program.world.guest(202).inside?.apt.upgradable, []);
+});
+
+for (const edit of [
+  'guests: { patch: { type:ct: true, wikki: { reboot: never } } }',
+  'guests: { patch: { type:ct: true, wikki: { snapshot: true } } }',
+  'guests: { patch: { type:ct: true } }\nhooks: { note: { for: guests, only: [wikki], before: /bin/true } }',
+])
+  test(`leaves the remaining guests unchanged after the mistyped edit ${JSON.stringify(edit)}`, async () => {
+    const program = await pauseAt('guests/ct 201 (app)/upgrade', twoContainers, { guests: { patch: { 'type:ct': true } } });
+    program.config = edit;
+    const { exit, status } = await resume(program);
+    assertUnchanged(program, 202);
+    assert.equal(exit, 6);
+    assert.match(status, /did you mean wiki\?/);
+  });

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { listChangedSettings } from '../../config/format.ts';
+import { listProtectedGuests } from '../../config/selector-problems.ts';
 import { admitRun, mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
@@ -254,6 +255,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunExecu
   if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
   if (lockResult.kind !== 'taken') return lockResult;
   return runThenReleaseLock(store, lockResult.lock, async () => {
+    const protectedGuests = listProtectedGuests(runtime.config);
     const began = {
       type: 'run.began' as const,
       ...omitUndefined({ counter: await findCounterAheadOfClock(store, await store.list('plans'), clock.now()) }),
@@ -270,6 +272,7 @@ async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunExecu
       ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),
       findings,
       settings: listRunSettings(runtime),
+      ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
     };
     const journal = await Journal.begin(store, clock, began);
     journal.listen(options.onEvent);

@@ -61,6 +61,8 @@ export type RunEvent =
       readonly by?: string;
       /** The settings that differ from their defaults, formatted for display. */
       readonly settings?: readonly string[];
+      /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none, and up to 0.4.0. */
+      readonly protectedGuests?: readonly string[];
     }
   /**
    * A new process continues the run after a pause, a crash or the reboot of the local node. `settings` is present only if they have

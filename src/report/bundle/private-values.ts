@@ -53,7 +53,8 @@ export function collectPrivateValues(files: Files, config: Config): PrivateValue
     for (const [, name = ''] of text.matchAll(/\b(?:vm|ct) \d{3,9} \(([^()"\\]+)\)/g)) addWords(name, 'guest name', 2);
   visitStrings(documents, (text, key, parent) => {
     if (key === 'cluster') addWords(text, 'cluster name', 2);
-    if (['tags', 'pool', 'configuredName'].includes(key) || (key === 'name' && 'vmid' in parent)) addWords(text, 'guest name', 2);
+    if (['tags', 'pool', 'configuredName', 'protectedGuests'].includes(key) || (key === 'name' && 'vmid' in parent))
+      addWords(text, 'guest name', 2);
     if (key === 'source' && 'mountPoint' in parent) addWords(text, 'configuration value', 2);
     if (key === 'to' && 'hop' in parent) addWords(text, 'configuration value', 2);
     if (key === 'output') addPhrase(text, 'program output');

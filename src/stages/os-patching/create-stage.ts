@@ -131,7 +131,7 @@ export function createOsPatchingStage(
       if (hold !== undefined) return `${hold.why}; next: ${hold.remedy}`;
       const why =
         explainReplacedGuest(machinePlan.steps[0], cluster.guests) ??
-        explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests);
+        explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests, context.state().protectedGuests);
       return why && `${why}; next: to plan it again: proxroll ${formatCommandWithTargets('run', context.state().targets)}`;
     },
     undo: async (step, failure, context) =>

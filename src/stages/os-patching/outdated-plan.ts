@@ -2,16 +2,10 @@
  * Compares the steps that were planned for a machine with today's configuration. Both the configuration and a guest's tags may have been
  * edited while the run was paused.
  */
-import {
-  decideGuestSelection,
-  describePatchConflict,
-  findGuestConfigByVmid,
-  findPatchConflict,
-  listSelectingKeys,
-} from '../../config/guest-patching.ts';
+import { decideGuestSelection, describePatchConflict, findGuestConfigByVmid, findPatchConflict } from '../../config/guest-patching.ts';
 import { findMachineConfig, getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
-import { findUnmatchedSelectors } from '../../config/selector-problems.ts';
+import { findUnmatchedSelectors, isProtectionAddedSinceStart, type SelectorUse } from '../../config/selector-problems.ts';
 import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
@@ -22,6 +16,7 @@ export function explainOutdatedPlan(
   steps: readonly MachineStep[],
   config: Config,
   guests: QueryResult<readonly SelectableGuest[]>,
+  protectedAtStart?: readonly string[],
 ): string | undefined {
   const [first] = steps;
   if (first === undefined) return undefined;
@@ -37,9 +32,11 @@ export function explainOutdatedPlan(
     const conflict = findPatchConflict(config, guest);
     if (conflict !== undefined) return describePatchConflict(conflict, guest, config).why;
     if (decideGuestSelection(config, guest).kind !== 'selected') return 'guests.patch no longer selects it';
-    const mistyped = guests.known ? findMistypedExclusion(config, guests.value) : undefined;
-    if (mistyped !== undefined) return `guests.patch.${mistyped} excludes a guest that does not exist`;
   }
+  // Any planned guest may be the one that a mistyped entry was meant to protect.
+  const isNew = (use: SelectorUse) => isProtectionAddedSinceStart(use, protectedAtStart);
+  const [mistyped] = first.guest !== undefined && guests.known ? findUnmatchedSelectors(config, guests.value, isNew) : [];
+  if (mistyped !== undefined) return `${mistyped.path.join('.')} names a guest that does not exist (${mistyped.why})`;
   const upgrades = steps.filter(isUpgradeStep);
   if (upgrades.length === 0) return undefined;
   if (config.upgrade === 'none') return 'upgrade is now set to none';
@@ -48,13 +45,4 @@ export function explainOutdatedPlan(
     return 'it was planned without the snapshot that the configuration now asks for';
   const installsEverything = upgrades.some(({ set }) => set !== undefined && set.chosen === undefined);
   return upgrade === 'security' && installsEverything ? 'it was planned with all updates, but upgrade is now set to security' : undefined;
-}
-
-/** Such an entry blocks the start of a run, so it is new, and any planned guest may be the one that was meant. */
-function findMistypedExclusion(config: Config, guests: readonly SelectableGuest[]): string | undefined {
-  const selecting = listSelectingKeys(config);
-  const exclusions = Object.keys(config.guests.patch).filter((key) => !selecting.includes(key));
-  if (exclusions.length === 0) return undefined;
-  const missing = findUnmatchedSelectors(config, guests).filter(({ isGroup }) => !isGroup);
-  return exclusions.find((key) => missing.some(({ path }) => path.join('.') === `guests.patch.${key}`));
 }

@@ -31,9 +31,20 @@ const cases: readonly (readonly [string, object, readonly MachineStep[], string 
     'refuses every guest if an exclusion is mistyped',
     patch({ all: true, ap: 'never' }),
     [full],
-    'guests.patch.ap excludes a guest that does not exist',
+    'guests.patch.ap names a guest that does not exist (no guest is called ap: did you mean app?)',
   ],
-  ['ignores other entries that match nothing', patch({ all: true, 'tag:x': false, old: { snapshot: true } }), [full], undefined],
+  [
+    'refuses every guest if a name with settings is mistyped',
+    patch({ all: true, ap: { reboot: 'never' } }),
+    [full],
+    'guests.patch.ap names a guest that does not exist (no guest is called ap: did you mean app?)',
+  ],
+  [
+    'ignores an empty group, and a guest that was deleted during the run',
+    patch({ all: true, 'tag:x': false, old: { snapshot: true } }),
+    [full],
+    undefined,
+  ],
   ['refuses a guest whose entry has another name', patch({ 201: 'shop' }), [full], 'the configuration now expects the name shop'],
   ['allows a guest under machines', { machines: { app: { kind: 'linux', vmid: 201, name: 'app' } } }, [full], undefined],
   ['refuses an upgrade without its snapshot', patch({ all: { snapshot: 'keep' } }), [full], noSnapshot],
@@ -49,7 +60,7 @@ const cases: readonly (readonly [string, object, readonly MachineStep[], string 
 ];
 
 for (const [title, keys, steps, expected, now] of cases)
-  test(title, () => assert.equal(explainOutdatedPlan(steps, config(keys), knownValue([{ ...planned, ...now }])), expected));
+  test(title, () => assert.equal(explainOutdatedPlan(steps, config(keys), knownValue([{ ...planned, ...now }]), ['old']), expected));
 
 test('judges the guest as it was planned if the guests cannot be listed', () => {
   assert.equal(explainOutdatedPlan([full], config(patch({ all: true, app: false })), unknownValue('no quorum')), excluded);

@@ -82,7 +82,12 @@ function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   const hold = findNodeHoldForStep(step, context.getClusterState());
   if (hold !== undefined)
     throw new PauseError('check.blocked', { headline: `${step.node} was left unchanged`, evidence: hold.why, advice: hold.remedy ?? '' });
-  const evidence = explainOutdatedPlan(listTurnSteps(step.node, state), context.runtime.config, context.getClusterState().guests);
+  const evidence = explainOutdatedPlan(
+    listTurnSteps(step.node, state),
+    context.runtime.config,
+    context.getClusterState().guests,
+    state.protectedGuests,
+  );
   if (evidence === undefined) return;
   throw new PauseError('check.blocked', {
     headline: `the configuration no longer allows the plan for ${step.node}`,

@@ -35,6 +35,8 @@ export type PreflightScope =
       readonly temporaryChanges: readonly TemporaryChange[];
       /** True if the node is about to reboot. The checks then also consider guests that may be migrating to the node. */
       readonly reboots?: true;
+      /** The guests that the configuration protected when the run began. */
+      readonly protectedGuests?: readonly string[] | undefined;
     };
 
 /** A finding that does not have its check's name yet. `runPreflightChecks` adds the name. */

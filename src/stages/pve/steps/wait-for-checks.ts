@@ -207,8 +207,9 @@ function buildNodeChecks(
   context: RunContext,
   options: { readonly reboots?: true },
 ): (seen: ClusterState) => readonly Finding[] {
-  const { run, temporaryChanges } = context.state();
-  return (seen) => runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, temporaryChanges, ...options });
+  const { run, temporaryChanges, protectedGuests } = context.state();
+  const scope = { when: 'before-node', node, run, temporaryChanges, protectedGuests, ...options } as const;
+  return (seen) => runPreflightChecks(seen, context.runtime.config, scope);
 }
 
 /** Returns whether a quorum vote is missing or the votes are unknown. This takes one local query instead of a full cluster observation. */
