@@ -242,6 +242,11 @@ export class SimGuest {
     );
   }
 
+  /** Proxmox VE refuses a snapshot if any volume lacks the feature, and a bind mount always does (`has_feature` in PVE::LXC::Config). */
+  get supportsSnapshots(): boolean {
+    return !this.withoutSnapshots && !Object.entries(this.#extra).some(([key, value]) => /^mp\d+$/.test(key) && value.startsWith('/'));
+  }
+
   /** The path of the configuration file, relative to `/etc/pve`. */
   get configPath(): string {
     if (this.#path?.node !== this.node)

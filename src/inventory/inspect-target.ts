@@ -25,6 +25,7 @@ import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip, type PatchableMachineInspection } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
+import { findSnapshotObstacle } from '../stages/os-patching/rollback/snapshot-support.ts';
 import { summarizePendingUpdates, type MachineInspection } from '../stages/os-patching/inspect-machine.ts';
 import {
   applianceProductsByMachineKind,
@@ -157,7 +158,7 @@ async function inspectGuestOrMachine(
     return inspectGuestOrMachine({ ...target, row: refreshed }, { ...context, fetchLists: false });
   }
 
-  const skipReason = inspection.kind === 'skipped' ? inspection.reason : findPlanningObstacle(machine, inspection, cluster, runtime.config);
+  const skipReason = inspection.kind === 'skipped' ? inspection.reason : await findPlanningObstacle(machine, inspection, cluster, runtime);
   const release = system && (await readRelease(machine, system.name, hostShell, context.distroInfo, runtime.ports.clock.now()));
   const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }) };
   const patchStatus = buildPatchStatus(machine, inspection, row);
@@ -214,19 +215,24 @@ async function readRejectedVersions(
 }
 
 /** Like the plan, it gives a reason only for a machine that has something to do. */
-function findPlanningObstacle(
+async function findPlanningObstacle(
   machine: MachineToPatch,
   inspection: PatchableMachineInspection,
   cluster: ClusterState,
-  config: Config,
-): SkipReason | undefined {
+  runtime: Runtime,
+): Promise<SkipReason | undefined> {
+  const { config } = runtime;
   const { packages, restartDue } = summarizePendingUpdates(inspection);
-  if (packages === 0 && restartDue !== true && machine.settings.update === undefined) return undefined;
+  const changesSoftware = packages !== 0 || machine.settings.update !== undefined;
+  if (!changesSoftware && restartDue !== true) return undefined;
   const id = getMachineId(machine);
   const addresses = excludeOtherMachinesAddresses(inspection.identity.addresses, id, config);
   const identity = { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) };
   const guests = listGuestsUsingMachineStorage(identity, cluster);
-  return findDependencyObstacle({ machine: identity, guests, canStopGuests: findMachineConfig(config, id) !== undefined }, cluster, config);
+  const consumers = { machine: identity, guests, canStopGuests: findMachineConfig(config, id) !== undefined };
+  return (
+    findDependencyObstacle(consumers, cluster, config) ?? (changesSoftware ? findSnapshotObstacle(machine, cluster, runtime) : undefined)
+  );
 }
 
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {

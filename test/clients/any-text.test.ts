@@ -125,6 +125,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   autostartContainersQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],
   guestSnapshotStateQuery: () => ['pve1', guest],
+  snapshotSupportQuery: () => ['pve1', guest],
   storedBackupsQuery: () => ['pve1', 'local'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };

@@ -216,6 +216,7 @@ const wordless = new Set([
     'processCommandLineQuery',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
+    'snapshotSupportQuery',
   ],
   ...[
     'exporterServiceCommand',

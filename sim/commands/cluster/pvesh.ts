@@ -6,6 +6,7 @@ import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { sharedStorageTypes } from '../../cluster/storages.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
+import { findLocalGuestOrFail } from '../guests/guest-command.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 import { printMigrationPreconditions } from './migration-preconditions.ts';
 
@@ -29,6 +30,9 @@ export function simulatePvesh(process: SimProcess): number {
   if (verb === 'get' && upid !== undefined) return printTaskLog(process, upid, options);
   const [, node, storage] = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(path) ?? [];
   if (verb === 'get' && node === process.node.name && storage !== undefined) return printStorageContent(process, storage);
+  const [, owner, kind, vmid] = /^\/nodes\/([^/]+)\/(qemu|lxc)\/(\d+)\/feature$/.exec(path) ?? [];
+  if (verb === 'get' && owner === process.node.name && options[options.indexOf('--feature') + 1] === 'snapshot')
+    return printSnapshotSupport(process, kind === 'lxc' ? 'lxc' : 'qemu', vmid);
   const read = verb === 'get' ? getHandlers[path] : undefined;
   if (read === undefined)
     return (verb === 'get' ? printMigrationPreconditions(process, path) : undefined) ?? failWithUnknownPath(process, verb, path);
@@ -36,6 +40,15 @@ export function simulatePvesh(process: SimProcess): number {
   const answer = read(process.world, process.node, type);
   if ('error' in answer) return process.fail(answer.exitCode, answer.error);
   process.out(JSON.stringify(answer.value));
+  return 0;
+}
+
+/** There is no recording of this answer. Its form is that of `vm_feature` in PVE::API2::Qemu and PVE::API2::LXC. */
+function printSnapshotSupport(process: SimProcess, kind: 'qemu' | 'lxc', vmid: string | undefined): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const nodes = kind === 'qemu' ? { nodes: [process.node.name] } : {};
+  process.out(JSON.stringify({ hasFeature: guest.supportsSnapshots ? 1 : 0, ...nodes }));
   return 0;
 }
 

@@ -19,7 +19,7 @@ export async function simulateSnapshotCreate(
   const refusalCode = failIfGuestActionRefused(process, guest, 2);
   if (refusalCode !== undefined) return refusalCode;
   if (guest.snapshots.includes(name)) return process.fail(255, `snapshot name '${name}' already used`);
-  if (guest.withoutSnapshots) return process.fail(255, 'snapshot feature is not available');
+  if (!guest.supportsSnapshots) return process.fail(255, 'snapshot feature is not available');
   const [disk] = guest.disks;
   if (kind === 'qemu' && disk !== undefined)
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);

@@ -12,6 +12,7 @@ import { emptyPackageSet } from '../../model/packages/package-set.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { isStepOfKind } from '../../engine/machines/turn-progress.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
@@ -27,6 +28,7 @@ import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
+import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { getRecordedBaseline } from './verification/recorded-baseline.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
@@ -180,7 +182,7 @@ async function planStage(
   stage: string,
   inspected: readonly InspectedMachine[],
   cluster: ClusterState,
-  runtime: Pick<Runtime, 'config' | 'onBug'>,
+  runtime: Pick<Runtime, 'config' | 'onBug' | 'ports'>,
   steps: OsPatchingHandlers,
   getSpecifics: (
     machine: MachineToPatch,
@@ -198,7 +200,7 @@ async function planStage(
   );
   const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? [inspection.proxy] : []));
   const onlyRestarts = runtime.config.upgrade === 'none';
-  const planOne = (machine: MachineToPatch, inspection: PatchableMachineInspection): PlannedMachine | SkipReason => {
+  const planOne = async (machine: MachineToPatch, inspection: PatchableMachineInspection): Promise<PlannedMachine | SkipReason> => {
     const identity = identities.get(machine) ?? inspection.identity;
     const claims = splitUniqueAndDuplicateAddresses(
       identity,
@@ -244,7 +246,9 @@ async function planStage(
       guests: guestsWithDisks,
       canStopGuests: specifics.canStopGuests === true,
     };
-    return findDependencyObstacle(consumers, cluster, runtime.config) ?? plan;
+    const obstacle = findDependencyObstacle(consumers, cluster, runtime.config);
+    const takesSnapshot = plan.steps.some((step) => isStepOfKind(step, 'snapshot'));
+    return obstacle ?? (takesSnapshot ? await findSnapshotObstacle(machine, cluster, runtime) : undefined) ?? plan;
   };
   const machines: PlannedMachine[] = [];
   const skipped: SkippedMachine[] = [];

@@ -1,9 +1,12 @@
 /** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
+import { z } from 'zod';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { Argv, GuestExecRoute } from '../../../ports/shell.ts';
 import { readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { jsonQuery, lenientBooleanSchema } from '../../../clients/core/lenient-json.ts';
 import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 
 type GuestRef = Pick<GuestExecRoute, 'kind' | 'vmid'>;
 
@@ -42,6 +45,16 @@ export function guestSnapshotStateQuery(node: string, { kind, vmid }: GuestRef):
     });
     return { ...(lock === undefined ? {} : { lock }), unfinished };
   });
+}
+
+/** Asks whether all of a guest's volumes support snapshots. The query must run on the guest's node. */
+export function snapshotSupportQuery(node: string, { kind, vmid }: GuestRef): Query<boolean> {
+  const command = pveshGetCommand(`/nodes/${node}/${kind}/${vmid}/feature`);
+  return jsonQuery(
+    { ...command, argv: [...command.argv, '--feature', 'snapshot'] },
+    z.object({ hasFeature: lenientBooleanSchema }),
+    ({ hasFeature }) => hasFeature,
+  );
 }
 
 /** Returns whether the log of a failed snapshot says that one of the guest's storages cannot take snapshots. */

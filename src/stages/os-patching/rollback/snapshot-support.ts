@@ -1,0 +1,43 @@
+/** Keeps a guest out of the plan if it needs a snapshot that Proxmox VE cannot take. Its failure would keep other guests from starting. */
+import { tryQuery } from '../../../clients/core/query.ts';
+import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
+import type { Runtime } from '../../../engine/runtime.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { snapshotSupportQuery } from '../clients/guest-snapshots.ts';
+import type { MachineToPatch } from '../machine.ts';
+
+/** These storages can snapshot every volume, which saves asking for each guest. */
+const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
+
+/** If Proxmox VE gives no answer, the snapshot is tried. A guest whose snapshot fails is not patched either. */
+export async function findSnapshotObstacle(
+  { guest, settings }: MachineToPatch,
+  cluster: ClusterState,
+  { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<SkipReason | undefined> {
+  if (guest === undefined || settings.snapshot === false) return undefined;
+  const doubtful = listDoubtfulVolumes(guest, cluster);
+  const host = getGuestCommandTarget(guest, cluster, config).through?.node;
+  if (doubtful.length === 0 || host === undefined) return undefined;
+  if (valueOrDefault(await tryQuery({ shell, host }, snapshotSupportQuery(guest.node, guest)), true)) return undefined;
+  const hostPaths = doubtful.filter(({ storage }) => storage === undefined).map(({ key }) => key);
+  const withoutSnapshot = 'set snapshot: false for this guest';
+  return hostPaths.length > 0
+    ? { why: `Proxmox VE cannot take its snapshot, because of the host path in ${formatShortList(hostPaths)}`, remedy: withoutSnapshot }
+    : {
+        why: `Proxmox VE cannot take its snapshot on storage ${formatShortList([...new Set(doubtful.flatMap(({ storage }) => storage ?? []))])}`,
+        remedy: `move its disks to a storage that supports snapshots, or ${withoutSnapshot}`,
+      };
+}
+
+function listDoubtfulVolumes({ config, node }: GuestFacts, { storages }: ClusterState): readonly GuestVolume[] {
+  const capable = valueOrDefault(storages, []).filter((row) => row.node === node && pluginsWithSnapshots.includes(row.plugin));
+  const isInSnapshot = ({ key, use }: GuestVolume) => use !== 'iso' && use !== 'cloud-init' && !key.startsWith('unused');
+  const hasSnapshots = ({ storage, volume }: GuestVolume) =>
+    storage !== undefined && (volume.endsWith('.qcow2') || capable.some((row) => row.storage === storage));
+  return config.known ? config.value.volumes.filter((volume) => isInSnapshot(volume) && !hasSnapshots(volume)) : [];
+}
