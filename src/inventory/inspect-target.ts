@@ -12,6 +12,7 @@ import { packageListRefreshQuery } from '../engine/planning/refresh-package-list
 import type { Runtime } from '../engine/runtime.ts';
 import { formatCephDaemons, listOutdatedCephDaemons } from '../model/cluster/ceph.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { KernelFacts } from '../model/cluster/node.ts';
 import { findOsSupportEnd, findProxmoxSupportEnd, type SupportEndDates } from '../model/inventory/end-of-support.ts';
 import type { InventoryRow, PackageListRefreshAttempt, PendingUpdate, Release, UpdateReading } from '../model/inventory/inventory.ts';
 import { classifyUpdate, resolvePackageListTime } from '../model/inventory/merge.ts';
@@ -118,7 +119,7 @@ async function inspectNode(
     await readUnusedSecurityFixes(hostShell, runtime.ports.store, trackPendingUpdates(pending.value.changes)),
   );
   const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
-  const rejected = await readRejectedVersions(hostShell, cluster, kernel.known ? kernel.value.running : undefined);
+  const rejected = await readRejectedVersions(hostShell, cluster, kernel.known ? kernel.value : undefined);
   if (!rejected.known) return { ...row, readError: rejected.why };
   const listsFetchedAtMs =
     facts.repositories.known && !facts.repositories.value.some(isProxmoxVeRepository)
@@ -203,14 +204,14 @@ function describeManualRestart(reasons: QueryResult<readonly string[]>, advice: 
 async function readRejectedVersions(
   hostShell: HostShell,
   { rejections = knownValue([]) }: ClusterState,
-  runningKernel?: string,
+  kernels?: KernelFacts,
 ): Promise<QueryResult<readonly string[] | undefined>> {
   if (!rejections.known) return rejections;
   const machine = getRejectionScope(hostShell.host);
   if (listRejectionsFor(machine, rejections.value).length === 0) return knownValue(undefined);
   const installed = await tryQuery(hostShell, installedPackagesQuery);
   if (!installed.known) return unknownValue(`cannot tell whether it has a rejected version: ${installed.why}`);
-  const versions = listRejectedVersionsInUse(rejections.value, machine, installed.value, runningKernel);
+  const versions = listRejectedVersionsInUse(rejections.value, machine, installed.value, kernels);
   return knownValue(versions.length === 0 ? undefined : versions);
 }
 

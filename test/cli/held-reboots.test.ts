@@ -80,3 +80,13 @@ test('reports a node that does not exist', async () => {
   const { show } = await createProgram('reboot: always\nnodes:\n  pve22: { reboot: never }');
   assert.match(await show('check'), /nodes\.pve22 \(\/etc\/proxroll\/config\.yaml:3\) names node pve22, which does not exist/);
 });
+
+test('names the node once a kernel that it has not booted yet is rolled back on another', async () => {
+  const { show } = await createProgram(pinned, { pve3: threeNodes.nodes['pve3'] ?? {} });
+  await show('run --yes');
+  await show('rollback pve3 --yes');
+  assert.match(await show('updates --refresh'), /pve2: .*rejected, but still in use: kernel 6\.17\.4-2-pve \(at the next boot\)/);
+  const findings = await show('check');
+  assert.match(findings, /pve2 would boot the rejected kernel .* proxroll rollback pve2/);
+  assert.doesNotMatch(findings, /rollback pve3/);
+});

@@ -97,19 +97,22 @@ export function isKernelRejected(rejections: readonly Rejection[], machine: stri
 
 /**
  * Lists the rejected versions that a machine still has, such as `pve-qemu-kvm 10.1.2-4`. Of the Proxmox kernels only the running one
- * counts, because a rollback leaves the bad one on the disk.
+ * and that of the next boot count, because a rollback leaves the bad one on the disk.
  */
 export function listRejectedVersionsInUse(
   rejections: readonly Rejection[],
   machine: string,
   installed: Readonly<Record<string, string>>,
-  runningKernel?: string,
+  kernels?: { readonly running: string; readonly expected: string },
 ): readonly string[] {
   const isRejected = ([name, version]: readonly [string, string]) =>
     getKernelSeriesPackage(name) === undefined && findRejection(rejections, machine, name, version) !== undefined;
   const packages = Object.entries(installed).filter(isRejected);
+  const releases = [...new Set(kernels === undefined ? [] : [kernels.running, kernels.expected])];
   return [
-    ...(runningKernel !== undefined && isKernelRejected(rejections, machine, runningKernel) ? [`kernel ${runningKernel}`] : []),
+    ...releases
+      .filter((release) => isKernelRejected(rejections, machine, release))
+      .map((release) => `kernel ${release}${release === kernels?.running ? '' : ' (at the next boot)'}`),
     ...packages.map(([name, version]) => `${name} ${version}`),
   ];
 }

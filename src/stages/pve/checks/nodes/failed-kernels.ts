@@ -36,7 +36,8 @@ export const checkFailedKernels: PreflightCheck = (context) => {
   const rejected = upcoming.flatMap((one) => describeRejectedKernel(one, context));
   const failed = suspects.flatMap((suspect): readonly FindingWithoutCheckName[] => {
     const { node, kernel, detail } = suspect;
-    const affected = upcoming.filter((other) => other.kernel === kernel);
+    // A rejection is the decision that a failure asks for, so it is not asked for again.
+    const affected = upcoming.filter((other) => other.kernel === kernel && !rejected.some(({ subject }) => subject === other.node));
     if (affected.length === 0) return [];
     return [
       {
@@ -49,7 +50,6 @@ export const checkFailedKernels: PreflightCheck = (context) => {
       },
     ];
   });
-  // A rejection is the decision that a failure asks for, so it is not asked for again.
   return rejected.some(({ severity }) => severity === 'blocker') ? rejected : [...rejected, ...failed];
 };
 
