@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { presetWorlds } from '../../sim/world/presets.ts';
-import type { WorldSpec } from '../../sim/world/spec.ts';
+import { GiB, type WorldSpec } from '../../sim/world/spec.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const threeNodes = presetWorlds['three-nodes'] ?? assert.fail();
@@ -89,4 +89,19 @@ test('names the node once a kernel that it has not booted yet is rolled back on 
   const findings = await show('check');
   assert.match(findings, /pve2 would boot the rejected kernel .* proxroll rollback pve2/);
   assert.doesNotMatch(findings, /rollback pve3/);
+});
+
+test('leaves the node out once a guest that fits nowhere else has the policy block', async () => {
+  const guests = { ...threeNodes.guests, 102: { kind: 'qemu', name: 'db', on: 'pve2', memoryBytes: 200 * GiB } } as const;
+  const nodes = { pve1: {}, pve2: { memoryBytes: 256 * GiB, pending: [{ name: 'corosync', from: '1', to: '2' }] }, pve3: {} };
+  const check = async (config: string) =>
+    (await SimulatedProgram.make({ world: { ...threeNodes, nodes, guests }, ownNode: 'pve1', config })).calls(['check']);
+  assert.match((await check(never)).out, /\[memory\]/);
+  assert.equal((await check(pinned)).exit, 0);
+});
+
+test("names the guest's own policy if that keeps a single node from rebooting", async () => {
+  const world = { nodes: { pve2: threeNodes.nodes['pve2'] ?? {} }, guests: { 102: { kind: 'qemu', name: 'db', on: 'pve2' } } } as const;
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve2', config: 'guests: { policy: { all: shutdown, db: block } }' });
+  assert.match((await program.calls(['plan'])).out.replaceAll(/\s+/g, ' '), /to allow that, set guests\.policy\.db: shutdown/);
 });
