@@ -70,10 +70,9 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
  * Handles a failed step on a machine. The machine's stage decides whether to undo its changes, and the run continues with the other
  * machines.
  */
-export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
-  // The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine.
-  const reason = toPauseReason(draft, `proxroll ${formatCommandWithTargets('run', context.state().targets)}`);
-  const failure = { code, reason };
+export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
+  const reason = toFailureReason(error, context);
+  const failure = { code: error.code, reason };
   const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
@@ -84,6 +83,11 @@ export async function handleMachineFailure(step: MachineStep, { code, draft }: P
   const { steps, undone } = undo;
   await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
   await executeUndoSteps(step.node, context);
+}
+
+/** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */
+function toFailureReason({ draft }: PauseError, context: RunContext): PauseReason {
+  return toPauseReason(draft, `proxroll ${formatCommandWithTargets('run', context.state().targets)}`);
 }
 
 /** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
@@ -103,7 +107,8 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
       // A pause would leave the machine broken, and could use up the time in which a rollback is allowed.
       await executeStep(step, ignoringPause(context));
     } catch (error) {
-      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(toMachineFailure(machine, error, context).reason)}`;
+      const reason = toFailureReason(toMachineFailure(machine, error, context), context);
+      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(reason)}`;
       return endFailedTurn(step, [notes?.why ?? '', undoFailure, ...(await listFailureNotes(step, context))], context);
     }
   }

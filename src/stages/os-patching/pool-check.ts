@@ -72,7 +72,7 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
   throw new PauseError('check.blocked', {
     headline: `${step.node} was not patched, because its storage is nearly full`,
     evidence: verdict.why,
-    advice: `${verdict.remedy}; then: proxroll run`,
+    advice: (retry) => `${verdict.remedy}; then: ${retry}`,
   });
 }
 

@@ -63,7 +63,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
         throw new PauseError('upgrade.incomplete', {
           headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
           evidence: job.cause,
-          advice: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
+          advice: (retry) => `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: ${retry}`,
         });
       if (ours.length > 0)
         return { yes: false, evidence: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
@@ -87,7 +87,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node) => `the settings of ${node} were not applied in time`,
-      'check the machine for a stuck omv-salt job; then: proxroll run',
+      (_node, retry) => `check the machine for a stuck omv-salt job; then: ${retry}`,
     ),
   },
 );

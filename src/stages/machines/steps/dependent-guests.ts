@@ -80,13 +80,13 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
           new PauseError('check.blocked', {
             headline: `${guest.title} did not shut down, so ${step.node} was not patched`,
             evidence: job.cause,
-            advice: `shut the guest down manually on ${guest.node}; then: proxroll run`,
+            advice: (retry) => `shut the guest down manually on ${guest.node}; then: ${retry}`,
           }),
       ),
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node) => `guests that need ${node} for their storage did not shut down in time`,
-      'shut those guests down manually; then: proxroll run',
+      (_node, retry) => `shut those guests down manually; then: ${retry}`,
     ),
   },
 );

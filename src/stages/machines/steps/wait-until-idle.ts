@@ -79,7 +79,7 @@ export function formatStorageServerActivities(activities: readonly string[]): st
 export const pauseOnBusyStorageServerTimeout = createPauseOnTimeoutHandler(
   'check.blocked',
   (node) => `${node} never became idle, so it was not patched`,
-  'check whether that job or client is stuck; then: proxroll run',
+  (_node, retry) => `check whether that job or client is stuck; then: ${retry}`,
 );
 
 type IdleObservation =

@@ -62,7 +62,7 @@ export const downloadMachinePackagesHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'fetch.failed',
       (node) => `the packages for ${node} could not be downloaded, so nothing was changed`,
-      'run apt-get --download-only dist-upgrade on the machine and fix any errors; then: proxroll run',
+      (_node, retry) => `run apt-get --download-only dist-upgrade on the machine and fix any errors; then: ${retry}`,
     ),
   },
 );

@@ -25,7 +25,6 @@ import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { hasMachineChanged, isStepOfKind, isUpgradeStep, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
-import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
 import { findNodeHoldForStep } from '../node-hold.ts';
 import { explainOutdatedPlan } from '../outdated-plan.ts';
 import { explainReplacedGuest } from '../replaced-guest.ts';
@@ -68,7 +67,7 @@ function assertSettingsAgree(step: MachineStep, { runtime: { config } }: RunCont
   throw new PauseError('check.blocked', {
     headline: `the settings of ${step.node} are ambiguous`,
     evidence: describePatchConflict(conflict, guest, config).why,
-    advice: 'make the entries agree, then: proxroll run',
+    advice: (retry) => `make the entries agree, then: ${retry}`,
   });
 }
 
@@ -92,7 +91,7 @@ function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   throw new PauseError('check.blocked', {
     headline: `the configuration no longer allows the plan for ${step.node}`,
     evidence,
-    advice: `to plan it again: proxroll ${formatCommandWithTargets('run', state.targets)}`,
+    advice: (retry) => `to plan it again: ${retry}`,
   });
 }
 

@@ -41,7 +41,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
           evidence: job.cause,
-          advice: 'fix the package repositories on the machine; then: proxroll run',
+          advice: (retry) => `fix the package repositories on the machine; then: ${retry}`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(
@@ -117,7 +117,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
       onTimeout: createPauseOnTimeoutHandler(
         'upgrade.deadline',
         (node) => `the upgrade of ${node} did not finish in time`,
-        'the upgrade is still running; wait for it to finish, then: proxroll run',
+        (_node, retry) => `the upgrade is still running; wait for it to finish, then: ${retry}`,
       ),
     },
   );

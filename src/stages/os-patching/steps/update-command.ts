@@ -9,6 +9,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { judgeUpdateCommand } from '../../../gates/update-command.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
@@ -51,20 +52,20 @@ export const runUpdateCommandHandler = defineMachineStep(
         throw new PauseError('check.blocked', {
           headline: `the update command of ${node} was not started`,
           evidence: 'the update command of an earlier run is still running',
-          advice: 'wait until it has finished or timed out, then: proxroll run',
+          advice: (retry) => `wait until it has finished or timed out, then: ${retry}`,
         });
       if (job.kind !== 'absent') return reportEndedJob(step, job, context);
       if (findUnchangedCommand(step, context) !== undefined)
         return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
       const what = 'the update command was not run, because it was changed or removed after the plan was made';
-      await recordRemainingWork(node, what, 'proxroll run', context);
+      await recordRemainingWork(node, what, `proxroll ${formatCommandWithTargets('run', context.state().targets)}`, context);
       return { yes: true, detail: 'not run' };
     },
     pollMs: 2000,
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node) => `the update command of ${node} did not report success or failure in time`,
-      `check ${updateJobsFolder} on the machine, then: proxroll run`,
+      (_node, retry) => `check ${updateJobsFolder} on the machine, then: ${retry}`,
     ),
   },
 );

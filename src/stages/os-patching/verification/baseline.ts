@@ -80,7 +80,7 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
       onTimeout: createPauseOnTimeoutHandler(
         'check.blocked',
         (node) => `${node} cannot be patched now`,
-        'once that is resolved: proxroll run',
+        (_node, retry) => `once that is resolved: ${retry}`,
       ),
     },
   );
