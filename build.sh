@@ -149,7 +149,10 @@ check_style() {
 unit_tests() {
   local begin=$SECONDS status=0
   # The timeout reports a hanging test before it uses up the time of the whole job.
-  PROXROLL_TEST_PART=$1 timeout --kill-after=1m "$2" node test/all.mjs || status=$?
+  PROXROLL_TEST_PART=$1 timeout --kill-after=1m "$2" node test/all.mjs &
+  # timeout has its own process group, so a signal to this phase does not reach it.
+  trap 'kill "$!"' TERM
+  wait "$!" || status=$?
   # 137 is also the status of a process that was killed for lack of memory.
   if ((status == timed_out || (status == 137 && SECONDS - begin >= $2))); then
     print_line "The tests were stopped by their timeout of $(format_duration "$2"). A test hangs, or this machine is too slow."
@@ -299,7 +302,8 @@ test_everything() {
   phase types check_types
   start_phase seeds test_seeds "$seeds"
   start_phase sweep test_sweep_sample "${sweep[@]}"
-  phase tests unit_tests "$part" "$tests_timeout"
+  start_phase tests unit_tests "$part" "$tests_timeout"
+  wait_for_phase tests
   wait_for_phase lint
   wait_for_phase seeds
   wait_for_phase sweep

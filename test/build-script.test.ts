@@ -12,7 +12,8 @@ const buildScript = fileURLToPath(new URL('../build.sh', import.meta.url));
 const driver = `source "$1"
 logs=$2/logs progress_seconds=0.1
 for name in check_style check_package check_types test_seeds test_sweep_sample lab; do eval "$name() { true; }"; done
-exec > >(tee "$OUT") 2>&1
+exec > >(tee "$OUT") 2>&1 3>&1
+export BUILD_PID=$$
 test_everything ''`;
 
 /** @param testRunner The shell script that stands in for `node test/all.mjs`. */
@@ -58,6 +59,12 @@ test('does not blame the timeout if the tests were killed before it', () => {
   assert.match(out, /^ {2}tests +[\d.]+ s {2}FAILED$/m);
   assert.doesNotMatch(out, /timeout/);
   assert.equal(status, 1);
+});
+
+test('stops the tests when it is stopped itself', () => {
+  const stopBuild = 'echo "✔ a"; until grep -q "1 passed" "$OUT"; do sleep 0.1; done; kill "$BUILD_PID"';
+  const { out } = runBuildTests(`trap 'echo stopped >&3; exit' TERM; sleep 40 & ${stopBuild}; wait; echo finished >&3`);
+  assert.match(out, /^stopped$/m);
 });
 
 test('refuses a timeout that is not a number of seconds', () => {
