@@ -33,6 +33,9 @@ interface BeforeMaintenance {
   readonly services: readonly string[];
 }
 
+/** An attempt may follow a long wait, during which guests have stopped or started. The nodes report their guests this often. */
+const maxStateAgeMs = 10_000;
+
 export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, BeforeMaintenance> = {
   // The node's HA services are saved in the journal, because the HA manager forgets a service's original node if the service fails to start
   // or is removed from HA.
@@ -55,6 +58,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async (step, _remembered, context) => {
     const { node } = step;
+    if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     await assertNoHaGuestIsStarting(node, context);
     assertHaTargetsOnSuitableRelease(node, context);
     await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
