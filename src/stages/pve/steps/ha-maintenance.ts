@@ -33,7 +33,10 @@ interface BeforeMaintenance {
   readonly services: readonly string[];
 }
 
-/** An attempt may follow a long wait, during which guests have stopped or started. The nodes report their guests this often. */
+/**
+ * Guests may stop or start while the step waits for its node, and HA maintenance moves all of them at once. So the cluster state is read
+ * again if it is older than this, which is the interval at which Proxmox VE updates the status of guests.
+ */
 const maxStateAgeMs = 10_000;
 
 export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, BeforeMaintenance> = {
