@@ -238,7 +238,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config });
       const { only, approved, trigger, drain } = scenario;
       // The operator repeats the targets until a run has begun. `proxroll resume` and the timer do not repeat them.
-      const targets = entries.length === 0 && !isTimerNext ? scenario.targets : undefined;
+      // Each approval is for a plan with the same targets.
+      const targets = approved === 'stored' || (entries.length === 0 && !isTimerNext) ? scenario.targets : undefined;
       const processContext: AgentProcessContext = {
         config,
         only,
