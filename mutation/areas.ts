@@ -2,7 +2,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { extraTestsByArea } from './extra-tests.ts';
+import { decisionsGroup } from './groups/decisions.ts';
+import { disruptionGroup } from './groups/disruption.ts';
+import type { AreaGroup } from './groups/group.ts';
+import { nodeChecksGroup } from './groups/node-checks.ts';
+import { rollbackGroup } from './groups/rollback.ts';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -10,33 +14,33 @@ export interface Area {
   /** `gates/admission` for `src/gates/admission.ts`. */
   readonly name: string;
   readonly source: string;
+  readonly group: string;
+  readonly requiredPercent: number;
   /** The paths of test files, and the names of scenarios. */
   readonly tests: readonly string[];
   /** True if the text of messages is not mutated. */
   readonly excludesWording: boolean;
 }
 
-/** Every file in these folders is an area without being listed. */
-const folders = ['src/gates', 'src/engine/safety', 'src/engine/planning', 'src/engine/steps', 'src/stages/pve/guest-decisions'];
-
-/** Safety decisions outside those folders. */
-const otherSources = [
-  'src/model/plan/plan-facts.ts',
-  'src/model/plan/step-disruption.ts',
-  'src/web/auth/permissions.ts',
-  'src/stages/debian/kernel-retention.ts',
-];
+export const areaGroups: readonly AreaGroup[] = [decisionsGroup, disruptionGroup, nodeChecksGroup, rollbackGroup];
 
 export function listAreas(): readonly Area[] {
-  return [...folders.flatMap((folder) => listFiles(folder, '.ts')), ...otherSources].map((source) => {
-    const name = source.replace(/^src\/|\.ts$/g, '');
-    return {
-      name,
-      source,
-      tests: [...new Set([...findTests(name), ...(extraTestsByArea[name] ?? [])])],
-      excludesWording: name.startsWith('engine/') || name.startsWith('stages/'),
-    };
-  });
+  return areaGroups.flatMap(({ name: group, requiredPercent, sources, extraTests }) =>
+    sources
+      .flatMap((path) => (path.endsWith('/') ? listFiles(path.slice(0, -1), '.ts') : [path]))
+      .map((source) => {
+        const name = source.replace(/^src\/|\.ts$/g, '');
+        return {
+          name,
+          source,
+          group,
+          requiredPercent,
+          tests: [...new Set([...findTests(name), ...(extraTests[name] ?? [])])],
+          // In a client, a string with spaces is usually a script or the output of a command.
+          excludesWording: /^(engine|stages|cli)\//.test(name) && !name.includes('/clients/'),
+        };
+      }),
+  );
 }
 
 /** Selects by full name (`gates/admission`), file name (`admission`) or folder (`gates`). */

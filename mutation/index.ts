@@ -1,37 +1,59 @@
-/** `npm run mutation [-- AREA... [--try PATTERN]]`: plants small faults in the safety code and checks that its tests notice. */
+/** `npm run mutation`: plants small faults in the safety code and checks that its tests notice. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listAreas, listScenarios, matchesArea, root, type Area } from './areas.ts';
+import { parseArgs } from 'node:util';
+import { areaGroups, listAreas, listScenarios, matchesArea, root, type Area } from './areas.ts';
 import { runMutants } from './run-mutants.ts';
-import { formatMutant, formatScore, requiredPercent, scoreMutants, type Mutant } from './score.ts';
+import { formatMutant, formatScore, reachesScore, scoreMutants, type Mutant } from './score.ts';
 import { installStryker, MutationError } from './stryker.ts';
 
+const usage = 'usage: npm run mutation [-- AREA... [--group NAME] [--mutator NAME] [--try PATTERN]]';
+
+interface Result {
+  readonly area: Area;
+  /** Missing if the area could not be tested. */
+  readonly mutants: readonly Mutant[] | undefined;
+}
+
 async function main(args: readonly string[]): Promise<number> {
-  const isTrying = args.at(-2) === '--try';
-  const words = isTrying ? args.slice(0, -2) : args;
-  const scenarios = isTrying ? listScenarios().filter((name) => new RegExp(args.at(-1) ?? '').test(name)) : [];
-  const known = listAreas();
+  const options = { group: { type: 'string' }, mutator: { type: 'string' }, try: { type: 'string' } } as const;
+  const { values, positionals: words } = parseArgs({ args: [...args], options, allowPositionals: true });
+  const { group, mutator, try: pattern } = values;
+  const scenarios = pattern === undefined ? [] : listScenarios().filter((name) => new RegExp(pattern).test(name));
+  const known = listAreas().filter((area) => area.group === (group ?? area.group));
+  if (known.length === 0) {
+    console.error(`Unknown group: ${group}\n${usage}\ngroups: ${areaGroups.map(({ name }) => name).join(', ')}`);
+    return 2;
+  }
   const unknown = words.filter((word) => !known.some((area) => matchesArea(area, word)));
   if (unknown.length > 0) {
-    console.error(
-      `Unknown area: ${unknown.join(', ')}\nusage: npm run mutation [-- AREA... [--try PATTERN]]\nareas: ${known.map(({ name }) => name).join(', ')}`,
-    );
+    console.error(`Unknown area: ${unknown.join(', ')}\n${usage}\nareas: ${known.map(({ name }) => name).join(', ')}`);
     return 2;
   }
   installStryker();
   const areas = known.filter((area) => words.length === 0 || words.some((word) => matchesArea(area, word)));
-  const results: { readonly name: string; readonly mutants: readonly Mutant[] | undefined }[] = [];
-  for (const area of areas) results.push({ name: area.name, mutants: await testArea(area, scenarios) });
-  const isComplete = results.every(({ mutants }) => mutants !== undefined);
-  const total = { name: 'total', mutants: isComplete ? results.flatMap(({ mutants }) => mutants ?? []) : undefined };
-  const width = Math.max(...[...results, total].map(({ name }) => name.length));
-  console.log();
-  for (const { name, mutants } of [...results, total])
-    console.log(`${name.padEnd(width)}  ${mutants === undefined ? 'no score' : formatScore(scoreMutants(mutants))}`);
-  const failed = results.filter(({ mutants }) => mutants === undefined || !scoreMutants(mutants).passed);
+  const results: Result[] = [];
+  for (const area of areas) results.push({ area, mutants: await testArea(area, scenarios, mutator) });
+  printScores(results);
+  // The required scores apply to all mutants together.
+  const getRequiredPercent = (area: Area): number => (mutator === undefined ? area.requiredPercent : 0);
+  const failed = results.filter(({ area, mutants }) => mutants === undefined || !reachesScore(mutants, getRequiredPercent(area)));
   if (failed.length === 0) return 0;
-  console.log(`\nFAILED, each area needs ${requiredPercent} %: ${failed.map(({ name }) => name).join(', ')}`);
+  console.log(`\nFAILED: ${failed.map(({ area }) => `${area.name} needs ${area.requiredPercent} %`).join(', ')}`);
   return 1;
+}
+
+function printScores(results: readonly Result[]): void {
+  const totals = [...new Set(results.map(({ area }) => area.group))].map((group) => {
+    const members = results.filter(({ area }) => area.group === group);
+    const isComplete = members.every(({ mutants }) => mutants !== undefined);
+    return { name: `total of ${group}`, mutants: isComplete ? members.flatMap(({ mutants }) => mutants ?? []) : undefined };
+  });
+  const rows = [...results.map(({ area: { name }, mutants }) => ({ name, mutants })), ...totals];
+  const width = Math.max(...rows.map(({ name }) => name.length));
+  console.log();
+  for (const { name, mutants } of rows)
+    console.log(`${name.padEnd(width)}  ${mutants === undefined ? 'no score' : formatScore(scoreMutants(mutants))}`);
 }
 
 /**
@@ -39,11 +61,11 @@ async function main(args: readonly string[]): Promise<number> {
  *
  * @returns `undefined` if the area could not be tested.
  */
-async function testArea(area: Area, scenarios: readonly string[]): Promise<readonly Mutant[] | undefined> {
+async function testArea(area: Area, scenarios: readonly string[], mutator: string | undefined): Promise<readonly Mutant[] | undefined> {
   console.error(`mutating ${area.source}`);
   try {
     const candidates = scenarios.filter((name) => !area.tests.includes(name));
-    const mutants = await runMutants(area, candidates);
+    const mutants = await runMutants(area, candidates, mutator);
     const { survivors, ignored } = scoreMutants(mutants);
     const text = readFileSync(join(root, area.source), 'utf8');
     for (const mutant of survivors)
@@ -51,7 +73,7 @@ async function testArea(area: Area, scenarios: readonly string[]): Promise<reado
     for (const mutant of ignored) console.log(`  ignored   ${formatMutant(area.source, text, mutant)}  (${mutant.statusReason ?? ''})`);
     for (const name of candidates) {
       const kills = mutants.filter(({ killedBy }) => killedBy === name).length;
-      if (kills > 0) console.log(`  add to mutation/extra-tests.ts: '${name}' kills ${kills}`);
+      if (kills > 0) console.log(`  add to mutation/groups/${area.group}.ts: '${name}' kills ${kills}`);
     }
     return mutants;
   } catch (error) {

@@ -15,13 +15,17 @@ const originalCpuLimitMs = 120_000;
 
 /**
  * @param candidates - Scenarios to try on the mutants that the area's own tests miss.
+ * @param mutator - The only mutator to use. The default is all.
  * @throws MutationError if the area cannot be tested, for example because its tests fail without any mutant.
  */
-export async function runMutants(area: Area, candidates: readonly string[]): Promise<readonly Mutant[]> {
+export async function runMutants(area: Area, candidates: readonly string[], mutator?: string): Promise<readonly Mutant[]> {
   const { name, source, excludesWording } = area;
-  if (!existsSync(join(root, source))) throw new MutationError(`${source} does not exist. Correct the list in mutation/areas.ts.`);
+  if (!existsSync(join(root, source)))
+    throw new MutationError(`${source} does not exist. Correct the list in mutation/groups/${area.group}.ts.`);
   if (area.tests.length === 0) console.error(`${source} has no unit test. Write test/${name}.test.ts.`);
-  const { code, mutants } = await instrumentSource(source, readFileSync(join(root, source), 'utf8'), excludesWording);
+  const text = readFileSync(join(root, source), 'utf8');
+  const { code, mutants } = await instrumentSource(source, text, excludesWording, mutator);
+  if (!mutants.some(({ status }) => status === 'Pending')) return mutants;
   const tests = [...area.tests, ...candidates];
   const bundlePath = join(root, 'build/mutation', name, 'tests.mjs');
   const workerPath = join(root, 'build/mutation', name, 'worker.mjs');

@@ -1,7 +1,5 @@
 /** Turns the results of the mutants into a score and a list of survivors. */
 
-export const requiredPercent = 95;
-
 interface Position {
   /** From 1, as is the column. */
   readonly line: number;
@@ -30,7 +28,6 @@ export interface Score {
   readonly wording: number;
   /** Rounded down, so that a failing score is never printed as a passing one. */
   readonly percent: number;
-  readonly passed: boolean;
 }
 
 /** Codes, keys, paths and arguments have no spaces, and separators have no letters. */
@@ -51,8 +48,11 @@ export function scoreMutants(mutants: readonly Mutant[]): Score {
     ignored: withStatus('Ignored'),
     wording: withStatus('Wording').length,
     percent,
-    passed: percent >= requiredPercent,
   };
+}
+
+export function reachesScore(mutants: readonly Mutant[], requiredPercent: number): boolean {
+  return scoreMutants(mutants).percent >= requiredPercent;
 }
 
 export function formatScore({ killed, timedOut, survivors, ignored, wording, percent }: Score): string {

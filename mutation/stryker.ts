@@ -2,13 +2,14 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { root } from './areas.ts';
 import { isWording, type Mutant } from './score.ts';
+import { statementDeletion } from './statement-deletion.ts';
 
 const folder = join(root, 'mutation');
 const installedLock = join(folder, 'node_modules/installed-lock.json');
-/** The name is a variable so that the type check does not need the package. */
-const instrumenterPackage = '@stryker-mutator/instrumenter';
+const instrumenterFolder = join(folder, 'node_modules/@stryker-mutator/instrumenter/dist/src');
 
 export class MutationError extends Error {}
 
@@ -50,16 +51,51 @@ interface Instrumenter {
   ): Promise<{ readonly files: readonly [{ readonly content: string }]; readonly mutants: readonly StrykerMutant[] }>;
 }
 
-export async function instrumentSource(path: string, text: string, excludesWording: boolean): Promise<InstrumentedSource> {
-  const stryker = (await import(instrumenterPackage)) as { readonly Instrumenter: new (logger: object) => Instrumenter };
-  const logger = { isDebugEnabled: () => false, debug: () => undefined, info: () => undefined, warn: console.error };
+/** Stryker has no plug-in interface for mutators, but its transformer takes them as an argument. The lock file pins these modules. */
+interface StrykerModules {
+  readonly 'instrumenter.js': {
+    readonly Instrumenter: new (logger: object, parse: undefined, print: undefined, transform: Transform) => Instrumenter;
+  };
+  readonly 'mutators/index.js': { readonly allMutators: readonly { readonly name: string }[] };
+  readonly 'transformers/babel-transformer.js': {
+    readonly transformBabel: (...args: [...Parameters<Transform>, mutators: readonly object[]]) => void;
+  };
+}
+
+type Transform = (tree: object, collector: object, context: object) => void;
+
+function importStryker<T extends keyof StrykerModules>(path: T): Promise<StrykerModules[T]> {
+  return import(pathToFileURL(join(instrumenterFolder, path)).href) as Promise<StrykerModules[T]>;
+}
+
+/** @throws MutationError if no mutator has that name. */
+async function createInstrumenter(onlyMutator: string | undefined): Promise<Instrumenter> {
+  const stryker = await importStryker('instrumenter.js');
+  const { transformBabel } = await importStryker('transformers/babel-transformer.js');
+  const known = [...(await importStryker('mutators/index.js')).allMutators, statementDeletion];
+  const mutators = known.filter(({ name }) => name === (onlyMutator ?? name));
+  if (mutators.length === 0)
+    throw new MutationError(`Unknown mutator: ${onlyMutator}. Use one of ${known.map(({ name }) => name).join(', ')}.`);
+  // With a single mutator, Stryker would warn about every comment that disables another.
+  const warn = onlyMutator === undefined ? console.error : () => undefined;
+  const logger = { isDebugEnabled: () => false, debug: () => undefined, info: () => undefined, warn };
+  return new stryker.Instrumenter(logger, undefined, undefined, (...args) => transformBabel(...args, mutators));
+}
+
+export async function instrumentSource(
+  path: string,
+  text: string,
+  excludesWording: boolean,
+  onlyMutator?: string,
+): Promise<InstrumentedSource> {
+  const instrumenter = await createInstrumenter(onlyMutator);
   const wordingStarts = new Set<string>();
   // This only collects positions. Ignoring a template would also ignore the conditions and the arithmetic inside it.
   const shouldIgnore = ({ node: { type, loc, value, quasis } }: { readonly node: BabelNode }): undefined => {
     const fixedText = type === 'StringLiteral' ? value : quasis?.map((part) => part.value.raw).join('');
     if (loc !== undefined && isWording(fixedText ?? '')) wordingStarts.add(`${loc.start.line - 1}:${loc.start.column}`);
   };
-  const { files, mutants } = await new stryker.Instrumenter(logger).instrument([{ name: path, content: text, mutate: true }], {
+  const { files, mutants } = await instrumenter.instrument([{ name: path, content: text, mutate: true }], {
     plugins: null,
     excludedMutations: [],
     ignorers: excludesWording ? [{ shouldIgnore }] : [],

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
-import { isTestFile, listAreas, matchesArea } from '../mutation/areas.ts';
-import { extraTestsByArea } from '../mutation/extra-tests.ts';
-import { formatMutant, formatScore, isWording, scoreMutants, type Mutant } from '../mutation/score.ts';
+import { areaGroups, isTestFile, listAreas, matchesArea } from '../mutation/areas.ts';
+import { formatMutant, formatScore, isWording, reachesScore, scoreMutants, type Mutant } from '../mutation/score.ts';
+import { statementDeletion, type SyntaxPath } from '../mutation/statement-deletion.ts';
 
 const location = { start: { line: 2, column: 7 }, end: { line: 3, column: 6 } };
 
@@ -20,8 +21,7 @@ const scores: readonly [counts: Readonly<Record<string, number>>, passed: boolea
 ];
 for (const [counts, passed, text] of scores)
   test(`${passed ? 'passes' : 'fails'} an area with the mutants ${JSON.stringify(counts)}`, () => {
-    const score = scoreMutants(mutants(counts));
-    assert.deepEqual([score.passed, formatScore(score)], [passed, text]);
+    assert.deepEqual([reachesScore(mutants(counts), 95), formatScore(scoreMutants(mutants(counts)))], [passed, text]);
   });
 
 test('prints a survivor on one line, with the code that it replaced', () => {
@@ -42,18 +42,80 @@ test('treats sentences as wording, but not codes, paths or separators', () => {
   assert.deepEqual(texts.filter(isWording), ['check the console of ', ' is down']);
 });
 
-test('excludes wording in the engine, but not in the gates', () => {
+test('excludes wording in the engine, but not in the gates or in a client', () => {
   const excludesWording = (name: string) => listAreas().find((area) => area.name === name)?.excludesWording;
-  const names = ['engine/safety/time-left', 'engine/planning/approval', 'engine/steps/failures', 'gates/admission'];
-  assert.deepEqual(names.map(excludesWording), [true, true, true, false]);
+  const names = [
+    'engine/safety/time-left',
+    'engine/planning/approval',
+    'engine/steps/failures',
+    'gates/admission',
+    'stages/pve/clients/boot/rollback-pin',
+  ];
+  assert.deepEqual(names.map(excludesWording), [true, true, true, false, false]);
 });
 
 test('lists extra tests only for areas, files and scenarios that exist', () => {
-  const areas = listAreas().map(({ name }) => name);
+  const areas = listAreas();
   const exists = (name: string) => existsSync(new URL(isTestFile(name) ? `../${name}` : `scenarios/${name}`, import.meta.url));
-  const missing = Object.entries(extraTestsByArea).flatMap(([area, tests]) => [
-    ...(areas.includes(area) ? [] : [area]),
-    ...tests.filter((name) => !exists(name)),
-  ]);
+  const missing = areaGroups.flatMap(({ name: group, extraTests }) =>
+    Object.entries(extraTests).flatMap(([area, tests]) => [
+      ...(areas.some((known) => known.name === area && known.group === group) ? [] : [area]),
+      ...tests.filter((name) => !exists(name)),
+    ]),
+  );
   assert.deepEqual(missing, []);
 });
+
+test('mutates only files that exist, and each of them once', () => {
+  const sources = listAreas().map(({ source }) => source);
+  const wrong = sources.filter(
+    (source, index) => sources.indexOf(source) !== index || !existsSync(new URL(`../${source}`, import.meta.url)),
+  );
+  assert.deepEqual(wrong, []);
+});
+
+/** A bare file name belongs to the folder of the path before it. */
+function readDisruptiveSources(): readonly string[] {
+  const text = readFileSync(new URL('../ARCHITECTURE.md', import.meta.url), 'utf8');
+  const [, section = ''] = /### What can stop a guest or reboot a node\n([^#]*)/.exec(text) ?? [];
+  let folder = '';
+  return [...section.matchAll(/`([\w/-]+(?:\.ts|\/))`/g)].map(([, path = '']) => {
+    if (!path.startsWith('src/')) return `${folder}${path}`;
+    folder = path.endsWith('/') ? path : `${dirname(path)}/`;
+    return path;
+  });
+}
+
+test('mutates the files that ARCHITECTURE.md lists as able to stop a guest or reboot a node', () => {
+  const listed = readDisruptiveSources();
+  const areas = listAreas();
+  const notMutated = listed.filter((path) => !areas.some(({ source }) => source.startsWith(path)));
+  const notListed = areas.filter(({ group, source }) => group === 'disruption' && !listed.includes(source)).map(({ source }) => source);
+  assert.deepEqual({ notMutated, notListed }, { notMutated: [], notListed: [] });
+});
+
+/** The path of a statement, given its ancestors from the nearest one. `listLength` is 0 for a statement that is in no list. */
+function createPath(types: readonly string[], listLength: number): SyntaxPath {
+  const [type = '', ...ancestors] = types;
+  return {
+    node: type === 'IfElse' ? { type: 'IfStatement', alternate: {} } : { type, alternate: null },
+    parentPath: ancestors.length === 0 ? null : createPath(ancestors, 0),
+    container: listLength === 0 ? {} : Array.from({ length: listLength }, () => ({})),
+  };
+}
+
+const deletions: readonly [what: string, types: readonly string[], listLength: number, isDeleted: boolean][] = [
+  ['a call', ['ExpressionStatement', 'BlockStatement', 'FunctionDeclaration'], 2, true],
+  ['a guard', ['IfStatement', 'BlockStatement', 'ArrowFunctionExpression'], 2, true],
+  ['an early return', ['ReturnStatement', 'BlockStatement', 'IfStatement'], 2, true],
+  ['one branch of two', ['ExpressionStatement', 'IfElse'], 0, true],
+  ['the only branch', ['ThrowStatement', 'IfStatement'], 0, false],
+  ['the only statement of a block', ['ExpressionStatement', 'BlockStatement', 'IfStatement'], 1, false],
+  ['a declaration', ['VariableDeclaration', 'BlockStatement', 'FunctionDeclaration'], 2, false],
+  ['the last return of a function', ['ReturnStatement', 'BlockStatement', 'ObjectMethod'], 2, false],
+  ['the end of a case', ['BreakStatement', 'SwitchCase', 'SwitchStatement'], 2, false],
+];
+for (const [what, types, listLength, isDeleted] of deletions)
+  test(`${isDeleted ? 'deletes' : 'does not delete'} ${what}`, () => {
+    assert.equal(statementDeletion.mutate(createPath(types, listLength)).length, isDeleted ? 1 : 0);
+  });

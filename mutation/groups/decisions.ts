@@ -1,0 +1,25 @@
+/** The gates, the executor and the decisions about guests. */
+import type { AreaGroup } from './group.ts';
+
+export const decisionsGroup: AreaGroup = {
+  name: 'decisions',
+  requiredPercent: 95,
+  sources: [
+    'src/gates/',
+    'src/engine/safety/',
+    'src/engine/planning/',
+    'src/engine/steps/',
+    'src/stages/pve/guest-decisions/',
+    'src/model/plan/plan-facts.ts',
+    'src/model/plan/step-disruption.ts',
+    'src/web/auth/permissions.ts',
+    'src/stages/debian/kernel-retention.ts',
+  ],
+  extraTests: {
+    'engine/safety/baselines': ['test/engine/safety/recovery-gate.test.ts', 'test/engine/safety/final-health-check.test.ts'],
+    'engine/safety/served-resources': ['test/engine/safety/health-probes.test.ts', 'share-stays-stale-after-its-nas-has-restarted'],
+    'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
+    'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
+    'gates/admission': ['test/gates/admission-while-drained.test.ts'],
+  },
+};

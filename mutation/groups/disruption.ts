@@ -1,0 +1,23 @@
+/** The files under "What can stop a guest or reboot a node" in ARCHITECTURE.md, except those of the group `decisions`. */
+import type { AreaGroup } from './group.ts';
+
+export const disruptionGroup: AreaGroup = {
+  name: 'disruption',
+  requiredPercent: 90,
+  sources: [
+    'src/model/guests/evacuation-method.ts',
+    'src/stages/pve/steps/drain.ts',
+    'src/stages/pve/migration/observe.ts',
+    'src/stages/pve/migration/perform.ts',
+    'src/stages/pve/steps/ha-maintenance.ts',
+    'src/stages/pve/migration/ha-servers.ts',
+    'src/stages/pve/rollout/revert-steps.ts',
+    'src/stages/os-patching/rollback/rollback-steps.ts',
+    'src/stages/os-patching/rollback/snapshot-repair.ts',
+    'src/stages/pve/steps/reboot.ts',
+    'src/stages/pve/steps/reboot-request.ts',
+    'src/stages/os-patching/steps/restart.ts',
+    'src/stages/pve/steps/reboot-guard.ts',
+  ],
+  extraTests: {},
+};

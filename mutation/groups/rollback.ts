@@ -1,0 +1,16 @@
+/** `proxroll rollback`. */
+import type { AreaGroup } from './group.ts';
+
+export const rollbackGroup: AreaGroup = {
+  name: 'rollback',
+  requiredPercent: 90,
+  sources: [
+    'src/stages/pve/rollback/',
+    'src/stages/pve/steps/rollback.ts',
+    'src/stages/pve/plan/rollback-steps.ts',
+    'src/stages/pve/clients/boot/rollback-pin.ts',
+    'src/engine/lifecycle/rollback-handover.ts',
+    'src/cli/commands/rollback.ts',
+  ],
+  extraTests: {},
+};
