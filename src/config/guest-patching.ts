@@ -77,7 +77,9 @@ function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): read
   ]);
 }
 
-/** Takes each setting from the most specific entry that has it. Before acting on them, ask `findSettingsConflict`. */
+/**
+ * Takes each setting from the most specific entry that has it. Before acting on them, ask `findSettingsConflict` and `findUndecidedEntry`.
+ */
 export function resolveGuestPatchSettings(config: GuestsConfig, guest: SelectableGuest): MachineSettings {
   const values = resolveSettings(config, guest).flatMap(([key, found]) => (found.kind === 'set' ? [[key, found.value] as const] : []));
   return { ...defaultMachineSettings, ...Object.fromEntries(values) };
@@ -87,6 +89,11 @@ export function findSettingsConflict(config: GuestsConfig, guest: SelectableGues
   return resolveSettings(config, guest).flatMap(([setting, found]) =>
     found.kind === 'conflict' ? [{ setting, selectors: listSelectors(found.entries) }] : [],
   )[0];
+}
+
+/** Returns the key of an entry that would give the guest a setting if it matched, which is unknown. */
+export function findUndecidedEntry(config: GuestsConfig, guest: SelectableGuest): string | undefined {
+  return resolveSettings(config, guest).flatMap(([, found]) => (found.kind === 'unknown' ? [found.selector] : []))[0];
 }
 
 /** Returns the conflict that keeps a guest from being patched. The settings of a guest that is not selected do not matter. */

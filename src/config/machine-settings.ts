@@ -27,6 +27,11 @@ export interface MachineId {
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
 }
 
+/** A machine with everything that selects its settings. A VMID is not enough for a guest, so neither is a step or a `MachineId`. */
+export type SelectableMachine =
+  | { readonly kind: 'host'; readonly node: string }
+  | { readonly kind: 'guest'; readonly node: string; readonly guest: SelectableGuest };
+
 type GuestsAndMachinesConfig = Pick<Config, 'guests' | 'machines'>;
 
 /** Returns the name and settings of every entry under `machines`, except UniFi controllers. */
@@ -64,21 +69,16 @@ export function getGuestSettings(config: GuestsAndMachinesConfig, guest: Selecta
 }
 
 /** Replaces the name, tags and pool that a guest had at the time of the plan with the current ones, if they are all known. */
-export function withCurrentGuest<Step extends MachineId & { readonly plannedGuest?: SelectableGuest }>(
-  step: Step,
-  guests: QueryResult<readonly SelectableGuest[]>,
-): Step {
-  const current = valueOrDefault(guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
-  return current === undefined || listUnknownSelectorKinds(current).length > 0 ? step : { ...step, plannedGuest: current };
+export function withCurrentGuest(machine: SelectableMachine, guests: QueryResult<readonly SelectableGuest[]>): SelectableMachine {
+  if (machine.kind === 'host') return machine;
+  const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === machine.guest.vmid);
+  return guest === undefined || listUnknownSelectorKinds(guest).length > 0 ? machine : { ...machine, guest };
 }
 
-/** Returns the settings of the machine that a step works on. */
-export function getMachineSettings(
-  config: GuestsAndMachinesConfig,
-  step: MachineId & { readonly plannedGuest?: SelectableGuest },
-): MachineSettings {
-  if (step.guest === undefined) return findMachineConfig(config, step) ?? defaultMachineSettings;
-  return getGuestSettings(config, step.plannedGuest ?? { ...step.guest, name: '', tags: [] });
+/** A host without an entry under `machines`, such as a network device, has the default settings. */
+export function getMachineSettings(config: GuestsAndMachinesConfig, machine: SelectableMachine): MachineSettings {
+  if (machine.kind === 'guest') return getGuestSettings(config, machine.guest);
+  return findMachineConfig(config, machine) ?? defaultMachineSettings;
 }
 
 /** Returns the configuration with the global settings overridden by those of one machine. */

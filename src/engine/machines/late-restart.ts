@@ -7,6 +7,7 @@ import type { MachinePlan } from '../../model/plan/plan.ts';
 import { formatManualRestartAdvice, formatStageRestartCommand } from '../../model/restart-need.ts';
 import type { RunContext } from '../run-context.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
+import { getPlannedMachine } from './planned-settings.ts';
 import { getStepStatus, isRestartStep } from './turn-progress.ts';
 import { getMachinePatchSteps, wasMachineReplannedAfterUpgrade } from './turn-steps.ts';
 import type { MachinePatchStage } from '../runtime.ts';
@@ -51,7 +52,8 @@ export async function listPendingRestartNotes(
 function isRestartForbidden({ steps, lateRestart }: MachinePlan, context: RunContext): boolean {
   const restart = lateRestart ?? steps.find(isRestartStep);
   if (restart === undefined) return false;
-  return getMachineSettings(context.runtime.config, withCurrentGuest(restart, context.getClusterState().guests)).reboot === 'never';
+  const machine = withCurrentGuest(getPlannedMachine(restart, context), context.getClusterState().guests);
+  return getMachineSettings(context.runtime.config, machine).reboot === 'never';
 }
 
 function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): string {

@@ -2,7 +2,6 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
-import { getMachineSettings } from '../../config/machine-settings.ts';
 import { maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -15,6 +14,7 @@ import { CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } 
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { finishCancelledTurn } from './cancelled-turns.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
+import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
   endSuccessfulTurn,
@@ -82,7 +82,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
 function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
   if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
-  if (step === undefined || getMachineSettings(context.runtime.config, step).snapshot !== true) return error;
+  if (step === undefined || getPlannedSettings(step, context).snapshot !== true) return error;
   const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
   return new PauseError('asked', {
     ...error.draft,

@@ -152,7 +152,7 @@ export interface MachineStep extends StepBase {
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
   /** The `uid` that the guest had when the step was planned, if any. */
   readonly guestUid?: string;
-  /** The guest's name, tags and pool when the step was planned, which select its settings. Releases up to 0.4.0 did not store them. */
+  /** The guest's name, tags and pool when it was planned. Not every step has them, so read them with `getPlannedMachine`. */
   readonly plannedGuest?: SelectableGuest;
   readonly set?: PackageSet;
   /** Set if the machine is a network device. */

@@ -6,6 +6,7 @@ import { decideGuestSelection, describePatchConflict, findGuestConfigByVmid, fin
 import { findMachineConfig, getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { findUnmatchedSelectors, isProtectionAddedSinceStart, type SelectorUse } from '../../config/selector-problems.ts';
+import { identifyPlannedMachine } from '../../engine/machines/planned-settings.ts';
 import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
@@ -20,18 +21,20 @@ export function explainOutdatedPlan(
 ): string | undefined {
   const [first] = steps;
   if (first === undefined) return undefined;
-  const machine = withCurrentGuest(first, guests);
+  const machine = withCurrentGuest(identifyPlannedMachine(first, undefined, guests), guests);
   const entry = findMachineConfig(config, machine);
-  const name = machine.plannedGuest && findGuestName(machine.plannedGuest);
+  const name = machine.kind === 'guest' ? findGuestName(machine.guest) : undefined;
   const expectedName = first.guest && (entry ?? findGuestConfigByVmid(config, first.guest.vmid))?.name;
   if (name !== undefined && expectedName !== undefined && name !== expectedName)
     return `the configuration now expects the name ${expectedName}`;
   if (entry === undefined) {
-    const guest = machine.plannedGuest;
-    if (guest === undefined) return undefined;
+    if (machine.kind === 'host') return undefined;
+    const { guest } = machine;
     const conflict = findPatchConflict(config, guest);
     if (conflict !== undefined) return describePatchConflict(conflict, guest, config).why;
-    if (decideGuestSelection(config, guest).kind !== 'selected') return 'guests.patch no longer selects it';
+    const selection = decideGuestSelection(config, guest);
+    if (selection.kind === 'unknown') return `cannot tell whether guests.patch.${selection.selector} applies to the guest`;
+    if (selection.kind !== 'selected') return 'guests.patch no longer selects it';
   }
   // Any planned guest may be the one that a mistyped entry was meant to protect.
   const isNew = (use: SelectorUse) => isProtectionAddedSinceStart(use, protectedAtStart);

@@ -1,5 +1,5 @@
 /** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
-import { getMachineSettings } from '../../../config/machine-settings.ts';
+import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
@@ -36,7 +36,7 @@ export function decideGuestRollback(
 ): RollbackDecision {
   return decideRollback({
     ...cause,
-    setting: getMachineSettings(context.runtime.config, step).snapshot,
+    setting: getPlannedSettings(step, context).snapshot,
     isHaManaged: isGuestUnderHa(step, context),
     isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
     snapshotAge: getSnapshotAge(step, context),

@@ -6,13 +6,8 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { describePatchConflict, findSettingsConflict } from '../../../config/guest-patching.ts';
-import {
-  findMachineConfig,
-  overrideConfigWithMachineSettings,
-  getMachineSettings,
-  getMachineSshTarget,
-} from '../../../config/machine-settings.ts';
+import { describePatchConflict, findSettingsConflict, findUndecidedEntry } from '../../../config/guest-patching.ts';
+import { findMachineConfig, overrideConfigWithMachineSettings, getMachineSshTarget } from '../../../config/machine-settings.ts';
 import { isVmidReused } from '../../../model/guests/guest.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -24,6 +19,7 @@ import type { StepHandler, MachineStepHandler } from '../../../engine/steps/step
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
+import { getPlannedMachine, getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { hasMachineChanged, isStepOfKind, isUpgradeStep, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import { findNodeHoldForStep } from '../node-hold.ts';
 import { explainOutdatedPlan } from '../outdated-plan.ts';
@@ -59,9 +55,17 @@ async function assertGuestNotReplaced({ node: title, guest, guestUid }: MachineS
 const replacedGuestAdvice = 'check whether the new guest is meant to be patched; the next run plans it anew';
 
 /** The configuration may have been edited since the guest was planned. */
-function assertSettingsAgree(step: MachineStep, { runtime: { config } }: RunContext): void {
-  const guest = step.plannedGuest;
-  if (guest === undefined || findMachineConfig(config, step) !== undefined) return;
+function assertSettingsDecided(step: MachineStep, context: RunContext): void {
+  const [{ config }, machine] = [context.runtime, getPlannedMachine(step, context)];
+  if (machine.kind === 'host' || findMachineConfig(config, step) !== undefined) return;
+  const { guest } = machine;
+  const undecided = findUndecidedEntry(config, guest);
+  if (undecided !== undefined)
+    throw new PauseError('check.blocked', {
+      headline: `the settings of ${step.node} are unknown`,
+      evidence: `cannot tell whether guests.patch.${undecided} applies to the guest`,
+      advice: (retry) => `wait until Proxmox VE shows the guest's name and status, then: ${retry}`,
+    });
   const conflict = findSettingsConflict(config, guest);
   if (conflict === undefined) return;
   throw new PauseError('check.blocked', {
@@ -125,8 +129,8 @@ export function defineMachineStep<R extends StepCrashRecoveryData>(
 ): MachineStepHandler {
   const withSettings = (step: MachineStep, context: RunContext): RunContext => {
     const { runtime } = context;
-    assertSettingsAgree(step, context);
-    const config = overrideConfigWithMachineSettings(runtime.config, getMachineSettings(runtime.config, step));
+    assertSettingsDecided(step, context);
+    const config = overrideConfigWithMachineSettings(runtime.config, getPlannedSettings(step, context));
     return config === runtime.config ? context : { ...context, runtime: { ...runtime, config } };
   };
   const withMachine = async <T>(step: MachineStep, context: RunContext, action: (machineContext: RunContext) => Promise<T>): Promise<T> => {

@@ -2,7 +2,7 @@
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { runQueries, runQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
-import { getMachineSettings } from '../../../config/machine-settings.ts';
+import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { failedUpdateDetail, listRemainingWorkNotes } from '../../../engine/machines/remaining-work.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -71,8 +71,8 @@ export const runUpdateCommandHandler = defineMachineStep(
 );
 
 /** Returns the configured command if it is still the one in the plan. The configuration may have changed while the run was paused. */
-function findUnchangedCommand(step: MachineStep, { runtime }: RunContext): string | undefined {
-  const { update } = getMachineSettings(runtime.config, step);
+function findUnchangedCommand(step: MachineStep, context: RunContext): string | undefined {
+  const { update } = getPlannedSettings(step, context);
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
 }
 

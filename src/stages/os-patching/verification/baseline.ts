@@ -65,7 +65,7 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
         if (verdict.kind !== 'proceed') return { yes: false, evidence: verdict.why };
-        const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
+        const failing = getConfiguredServiceChecks(step, context).filter(({ text }) => !answers.includes(text));
         for (const { text } of failing)
           await context.record({
             type: 'warned',

@@ -1,7 +1,7 @@
 /** Probes the services of a machine that is being patched, and the name servers that have to stand in for it. */
 import { runQuery } from '../../../clients/core/query.ts';
 import { isDnsServerResponding, nameServersQuery } from '../../../clients/linux/service-check.ts';
-import { getMachineSettings } from '../../../config/machine-settings.ts';
+import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
@@ -27,14 +27,14 @@ export function listPassingServiceChecks(
   context: RunContext,
 ): Promise<readonly string[]> {
   const [address] = endpoints.addresses;
-  const checks = getConfiguredServiceChecks(step, context.runtime).map(({ text }) => text);
+  const checks = getConfiguredServiceChecks(step, context).map(({ text }) => text);
   const probes = [...new Set(checks), ...(address === undefined ? [] : listDnsProbes(endpoints.ports))];
   const listPassing = async (names: readonly string[]) => listPassingProbes(await probeServices(names, address, context.runtime.ports));
   return isBaseline ? listProbesPassingAtBaseline(probes, listPassing, context) : listPassing(probes);
 }
 
-export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<RunContext['runtime'], 'config'>): readonly ServiceCheck[] {
-  return getMachineSettings(config, step).checks.flatMap((text) => parseServiceCheck(text) ?? []);
+export function getConfiguredServiceChecks(step: MachineStep, context: RunContext): readonly ServiceCheck[] {
+  return getPlannedSettings(step, context).checks.flatMap((text) => parseServiceCheck(text) ?? []);
 }
 
 /**
