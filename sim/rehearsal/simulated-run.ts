@@ -45,9 +45,6 @@ export interface SimulatedRunOptions {
 /** A real run waits this long for a transient problem to clear. */
 const transientTimeoutMs = 120_000;
 
-/** A run of this size finishes within hours unless it hangs. */
-const timeLimitMs = 24 * 3_600_000;
-
 export interface SimulatedRunResult {
   readonly rehearsed: RehearsalResult;
   /** Unmet expectations, broken invariants and faults that were never injected. */
@@ -117,7 +114,6 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
   const elapsed = (): number => (world === undefined ? 0 : world.timers.now() - startedMs);
   let startedMs = 0;
   const rehearsal = await runScenario(scenario, main, {
-    limitMs: timeLimitMs,
     ...(options.seed === undefined ? {} : { seed: options.seed }),
     ...(options.startMs === undefined ? {} : { startMs: options.startMs }),
     ...(options.replayCache === undefined ? {} : { replayCache: options.replayCache }),

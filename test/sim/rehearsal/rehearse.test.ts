@@ -152,6 +152,13 @@ test('rehearses an approved scenario with its approval', async () => {
   assert.deepEqual([rehearsed.end.kind === 'paused' && rehearsed.end.code, problems], ['plan.moved', []]);
 });
 
+test('replays a scenario that takes two weeks to its end', async () => {
+  const text = 'intent: Both runs must finish\nworld: three-nodes\ndue: [pve2]\nweeks: 2\nexpect: { run: finished }\n';
+  const { rehearsed, problems } = await runRehearsal(await prepareScenarioRehearsal(text, 'a.yaml', undefined), noFault);
+  assert.deepEqual([rehearsed.end.kind, problems, rehearsed.broken], ['nothing-to-do', [], []]);
+  assert.ok(rehearsed.tookMs > 7 * 86_400_000);
+});
+
 /** This rehearsal runs once and is shared by the tests below. */
 const threeNodesFailing = prepareCopy(threeNodeWorld).then(async (setup) => ({
   stand: setup,
