@@ -135,7 +135,8 @@ export class SimCorosync {
       if (event.type === 'guest.stopped' && event.vmid === spec.quorum?.qdevice?.on) this.setQdevice(false);
       if (event.type === 'guest.runs' && event.vmid === spec.quorum?.qdevice?.on) this.setQdevice(true);
     });
-    for (const vmid of new Set(spec.routes?.flatMap(({ to, through }) => (to === 'qdevice' ? [through] : [])))) this.#trackRouter(vmid);
+    for (const vmid of new Set(spec.routes?.flatMap(({ to, through }) => (to === 'qdevice' ? (through ?? []) : []))))
+      this.#trackRouter(vmid);
   }
 
   #trackRouter(vmid: number): void {

@@ -295,7 +295,7 @@ export class SimPmxcfs {
 
   #storageCfg(): string {
     return this.#world.storages.all
-      .map(({ id, type, content, shared, server, nodes }) => {
+      .map(({ id, type, content, shared, configuredServer: server, nodes }) => {
         const named = server === undefined ? '' : `\tserver ${server}\n`;
         const path = type === 'dir' ? `\tpath ${getStorageFolder(id)}\n` : '';
         const pool = type === 'lvmthin' ? `\tthinpool ${id}\n\tvgname pve\n` : '';

@@ -1,8 +1,9 @@
 /** The cluster's storages: their definitions, their usage, and whether each node can reach them. */
-import { getGuestIpAddress } from '../guests/guest.ts';
+import { listGuestAddresses } from '../guests/guest.ts';
+import { resolveHost } from '../hosts/host-names.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { GiB } from '../world/spec.ts';
-import type { StorageSpec } from '../world/spec.ts';
+import type { StorageSpec, WorldSpec } from '../world/spec.ts';
 
 export interface SimStorage {
   readonly id: string;
@@ -13,7 +14,9 @@ export interface SimStorage {
   readonly totalBytes: number;
   readonly usedBytes: number;
   readonly servedBy: number | undefined;
+  /** The server's address. `configuredServer` is what storage.cfg says, which may be a name. */
   readonly server: string | undefined;
+  readonly configuredServer: string | undefined;
 }
 
 /** Storages of these types are always shared. */
@@ -43,9 +46,9 @@ export class SimStorages {
   /** Describes each upgrade of a guest that has filled a storage. */
   readonly overflows: string[] = [];
 
-  constructor(specs: Readonly<Record<string, StorageSpec>>) {
-    const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...specs };
-    this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec));
+  constructor(world: WorldSpec) {
+    const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...world.storages };
+    this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec, world));
     this.#byId = new Map(this.all.map((storage) => [storage.id, storage]));
   }
 
@@ -96,8 +99,9 @@ export class SimStorages {
   }
 }
 
-function withStorageDefaults(id: string, spec: StorageSpec): SimStorage {
-  const type = spec.type ?? 'dir';
+function withStorageDefaults(id: string, spec: StorageSpec, world: WorldSpec): SimStorage {
+  const { type = 'dir', servedBy } = spec;
+  const configuredServer = spec.server ?? (servedBy === undefined ? undefined : listGuestAddresses(servedBy, world.guests?.[servedBy])[0]);
   return {
     id,
     type,
@@ -106,7 +110,8 @@ function withStorageDefaults(id: string, spec: StorageSpec): SimStorage {
     nodes: spec.nodes,
     totalBytes: spec.totalBytes ?? 500 * GiB,
     usedBytes: spec.usedBytes ?? 200 * GiB,
-    servedBy: spec.servedBy,
-    server: spec.server ?? (spec.servedBy === undefined ? undefined : getGuestIpAddress(spec.servedBy)),
+    servedBy,
+    server: configuredServer === undefined ? undefined : resolveHost(world, configuredServer),
+    configuredServer,
   };
 }

@@ -1,7 +1,7 @@
 /** Damage that a guest takes from a restart: it runs again, and its agent answers, but it no longer does all that it did. */
 import { z } from 'zod';
 import { unreachableNameServer } from '../commands/system/name-lookup.ts';
-import { getGuestIpAddress, restartDamageKinds, type RestartDamageKind, type SimGuest } from '../guests/guest.ts';
+import { restartDamageKinds, type RestartDamageKind, type SimGuest } from '../guests/guest.ts';
 import type { GuestStopCause } from '../guests/stop-causes.ts';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { World } from '../world/world.ts';
@@ -11,8 +11,8 @@ import { defineFaultSyntax, faultVmidSchema } from './syntax.ts';
 const fragileService = 'sync-data.service';
 const orderlyStops: readonly GuestStopCause[] = ['shutdown', 'restart', 'restart-migration', 'node-reboot'];
 
-export function listServedStorageIds({ vmid, inside }: SimGuest, { storages }: World): readonly string[] {
-  const address = inside?.address ?? getGuestIpAddress(vmid);
+export function listServedStorageIds({ vmid, inside, addresses }: SimGuest, { storages }: World): readonly string[] {
+  const address = inside?.address ?? addresses[0];
   return storages.all.filter(({ servedBy, server }) => servedBy === vmid || server === address).map(({ id }) => id);
 }
 

@@ -182,6 +182,16 @@ export class SimGuest {
     return `${this.kind === 'qemu' ? 'vm' : 'ct'} ${this.vmid}`;
   }
 
+  /** The first address is the guest's main one. */
+  get addresses(): readonly [string, ...string[]] {
+    return listGuestAddresses(this.vmid, this.spec);
+  }
+
+  /** The MAC address of the first network interface, as a neighbour table shows it. */
+  get macAddress(): string {
+    return getGuestSpecMacAddress(this.vmid, this.spec);
+  }
+
   /** Describes the guest for the log of commands. */
   get commandTarget(): Pick<GuestCommand, 'machine' | 'vmid' | 'node' | 'wasUp'> {
     return { machine: `${this.title} (${this.name})`, vmid: this.vmid, node: this.node, wasUp: this.up };
@@ -363,7 +373,17 @@ export function getGuestMacAddress(vmid: number): string {
   return `BC:24:11:${hex.slice(0, 2)}:${hex.slice(2, 4)}:${hex.slice(4, 6)}`;
 }
 
-/** Returns a guest's IP address. Guests have their own subnet. */
+export function getGuestSpecMacAddress(vmid: number, spec: GuestSpec | undefined): string {
+  const configured = /(?:[\da-f]{2}:){5}[\da-f]{2}/i.exec(spec?.config?.['net0'] ?? '')?.[0];
+  return (configured ?? getGuestMacAddress(vmid)).toLowerCase();
+}
+
+export function listGuestAddresses(vmid: number, spec: GuestSpec | undefined): readonly [string, ...string[]] {
+  const [main = getGuestIpAddress(vmid), ...others] = spec?.addresses ?? [];
+  return [main, ...others];
+}
+
+/** Returns a guest's default IP address. Guests have their own subnet. */
 export function getGuestIpAddress(vmid: number): string {
   return `10.98.${(vmid >> 8) & 255}.${vmid & 255}`;
 }

@@ -1,6 +1,6 @@
 /** Checks that no running guest loses its disks because the run took their storage server down. */
 import { findRoute } from '../cluster/routes.ts';
-import { getGuestIpAddress, type SimGuest } from '../guests/guest.ts';
+import type { SimGuest } from '../guests/guest.ts';
 import { listShares } from '../hosts/mounts.ts';
 import { getStorageFolder } from '../hosts/paths.ts';
 import { getConfigAt, wasShutDownByOperator, type RunHistory } from './history.ts';
@@ -31,7 +31,7 @@ function listStoragesOfMachine(name: string, world: RunHistory['world']): readon
 function listShareServers({ spec, disks }: SimGuest, node: string, world: RunHistory['world']): readonly string[] {
   const bound = Object.entries(spec.config ?? {}).flatMap(([key, value]) => (/^mp\d+$/.test(key) ? value.split(',', 1) : []));
   const paths = [...bound, ...disks.map(({ storage }) => getStorageFolder(storage))];
-  return listShares(world.node(node)).flatMap(({ target, server }) =>
+  return listShares(world.node(node), world.spec).flatMap(({ target, server }) =>
     paths.some((path) => `${path}/`.startsWith(`${target}/`)) ? [server] : [],
   );
 }
@@ -46,7 +46,7 @@ export function needsUndeclared(guest: SimGuest, node: string, machine: string |
     guest.disks.some(({ storage }) => storage === id) ? (server ?? []) : [],
   );
   const isRouter = [...shares, ...declared].some((server) => findRoute(world, node, server)?.through === vmid);
-  return guest.vmid !== vmid && (isRouter || shares.includes(getGuestIpAddress(vmid)));
+  return guest.vmid !== vmid && (isRouter || shares.some((server) => world.guests.find(vmid)?.addresses.includes(server) === true));
 }
 
 export function checkStorageStaysAvailable(history: RunHistory): string | undefined {

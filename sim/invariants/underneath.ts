@@ -23,7 +23,9 @@ export function checkVotesStayRouted({ facts, journal, world, config }: RunHisto
       if (cut !== undefined) return `${event.title} was stopped although it routes the cluster's traffic to ${cut.to}`;
       continue;
     }
-    const router = routes.find(({ through, to }) => to === 'qdevice' && (stoppedByRun.has(through) || event.guests.includes(through)));
+    const router = routes.find(
+      ({ through, to }) => to === 'qdevice' && through !== undefined && (stoppedByRun.has(through) || event.guests.includes(through)),
+    );
     const otherVotes = world.nodes.reduce((sum, { name, votes }) => sum + (name === event.node ? 0 : votes), 0);
     if (router !== undefined && otherVotes < event.needed && !config.accept_quorum_loss)
       return `${event.node} was rebooted without guest ${router.through}, which is the router to the quorum device`;

@@ -37,8 +37,9 @@ export interface SimAgentOptions<T> {
 }
 
 /** Creates the state folder with the files that earlier runs would have left. */
-export function createSimStateFolder({ nodes }: World, timers: SimTimers): SimDisk {
+export function createSimStateFolder({ nodes, spec: { stateFiles = {} } }: World, timers: SimTimers): SimDisk {
   const disk = new SimDisk(timers);
+  for (const [path, text] of Object.entries(stateFiles)) disk.files.set(path, text);
   for (const { name, spec } of nodes) if (spec.quickBoots !== undefined) disk.files.set(`quick-boots/${name}`, `${spec.quickBoots}\n`);
   return disk;
 }

@@ -18,7 +18,7 @@ export function createSimNet(world: SimCluster): NetworkProbe {
     new Promise<void>((resolve) => void world.timers.after(ms, resolve)).then(action);
   const reached = async (server: ServerAddress, deadlineMs: number): Promise<void> => {
     const { host, port } = server;
-    if (host === routerAddress) return after(roundTripMs, () => undefined);
+    if (host === routerAddress || world.spec.otherHosts?.includes(host) === true) return after(roundTripMs, () => undefined);
     const machine = findMachineByAddress(world, host);
     if (machine === undefined)
       return after(deadlineMs, () => throwConnectionError(server, `no answer within ${Math.round(deadlineMs / 1000)} s`));

@@ -20,8 +20,14 @@ export interface WorldSpec {
   /** The address of an Alertmanager, such as `192.0.2.9:9093`. */
   readonly alertmanager?: string;
   readonly quorum?: QuorumSpec;
-  /** The routes that lead through a guest. */
+  /** The routes that lead through a guest or a physical router. */
   readonly routes?: readonly RouteSpec[];
+  /** The address of each host name that the nodes can resolve, besides those in their `/etc/hosts`. */
+  readonly hostNames?: readonly { readonly name: string; readonly address: string }[];
+  /** The addresses of hosts outside the cluster that are always up and answer on every port, such as a NAS or a name server. */
+  readonly otherHosts?: readonly string[];
+  /** The files that earlier runs have left in proxroll's state folder, by relative path. */
+  readonly stateFiles?: Readonly<Record<string, string>>;
   readonly ha?: HaSpec;
   readonly ceph?: CephSpec;
   readonly latencies?: Partial<SimLatencies>;
@@ -53,6 +59,10 @@ export interface NodeSpec {
   readonly secondAddress?: string;
   readonly votes?: number;
   readonly pve?: PveMajor;
+  /** The ID of the current boot. By default it is random. */
+  readonly bootId?: string;
+  /** The node's uptime at the start of the simulation. The default is about a month. */
+  readonly upForMs?: number;
   readonly memoryBytes?: number;
   /** The memory that the host uses apart from its guests. The default is 2 GiB. */
   readonly otherMemoryBytes?: number;
@@ -416,6 +426,8 @@ export interface GuestSpec {
   readonly name?: string;
   /** The node that the guest is on. */
   readonly on: string;
+  /** The guest's IP addresses. By default it has one in 10.98.0.0/16. Its MAC address is that of `net0` in `config`, or else derived from its VMID. */
+  readonly addresses?: readonly string[];
   readonly memoryBytes?: number;
   /** The memory that the guest really uses while it runs. The default is all of its memory. */
   readonly takesBytes?: number;
@@ -485,13 +497,13 @@ export interface StorageSpec {
 
 export interface QuorumSpec {
   readonly twoNode?: boolean;
-  /** `on` is the guest that runs the QDevice. By default it runs on a machine at 10.99.0.250. */
-  readonly qdevice?: { readonly votes?: number; readonly connected?: boolean; readonly on?: number };
+  /** `on` is the guest that runs the QDevice. Without one, it runs on a machine at `address`, by default 10.99.0.250. */
+  readonly qdevice?: { readonly votes?: number; readonly connected?: boolean; readonly on?: number; readonly address?: string };
 }
 
 export interface RouteSpec {
-  /** The guest that forwards the traffic. */
-  readonly through: number;
+  /** The guest that forwards the traffic. If omitted, only a physical router does. */
+  readonly through?: number;
   /** `qdevice`, the name of a node, or the address of a storage server. */
   readonly to: string;
   /** The nodes that use the route. The default is all. */

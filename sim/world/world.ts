@@ -12,7 +12,7 @@ import { simulatedPrograms } from '../commands/index.ts';
 import { SimUnifiController } from '../services/unifi-controller.ts';
 import { SimCorosync } from '../cluster/corosync.ts';
 import { WorldLog } from './events.ts';
-import { getGuestIpAddress, SimGuest } from '../guests/guest.ts';
+import { SimGuest } from '../guests/guest.ts';
 import { assignGuestUidsOnWrite } from '../guests/uid.ts';
 import { SimGuests } from '../guests/lifecycle.ts';
 import { SimHaManager } from '../cluster/ha/manager.ts';
@@ -99,7 +99,7 @@ export class World {
     this.crs = spec.crs;
     this.log = new WorldLog(timers);
     this.tasks = new SimTasks(timers);
-    this.storages = new SimStorages(spec.storages ?? {});
+    this.storages = new SimStorages(spec);
     this.pmxcfs = new SimPmxcfs(this);
     if (spec.rejections !== undefined) storeSimRejections(this, spec.rejections);
     this.guests = new SimGuests(
@@ -298,11 +298,7 @@ export class World {
   #createGuest(vmid: number, spec: GuestSpec): SimGuest {
     const guest = new SimGuest(vmid, spec);
     if (spec.inside !== undefined) {
-      guest.inside = createPlainHost(
-        `${guest.title} (${guest.name})`,
-        { address: getGuestIpAddress(vmid), ...spec.inside },
-        this.latencies,
-      );
+      guest.inside = createPlainHost(`${guest.title} (${guest.name})`, { address: guest.addresses[0], ...spec.inside }, this.latencies);
       guest.inside.bootId = this.random.stream('guests-inside').uuid();
       guest.inside.bootedAtMs = this.timers.now() - 86_400_000;
       startClientWork(this, guest.inside, spec.inside.work ?? []);
@@ -317,12 +313,12 @@ export class World {
     return guest;
   }
 
-  /** Sets a node's initial state. Unless the spec says that it is off, it has been up for a month. */
+  /** Sets a node's initial state. Unless the spec says otherwise, it has been up for a month. */
   #initializeNode(node: SimNode): void {
-    node.bootId = this.random.stream('boot-ids').uuid();
+    node.bootId = node.spec.bootId ?? this.random.stream('boot-ids').uuid();
     node.onBootStartedInBootId = node.bootId;
     for (const { kind, inside } of this.guests.on(node.name)) if (kind === 'lxc' && inside !== undefined) inside.bootId = node.bootId;
-    node.bootedAtMs = this.timers.now() - 30 * 86_400_000 - node.id * 3_600_000;
+    node.bootedAtMs = this.timers.now() - (node.spec.upForMs ?? 30 * 86_400_000 + node.id * 3_600_000);
     for (const name of node.spec.installedAfterBoot ?? []) node.apt.installedAtMs.set(name, this.timers.now());
     if (this.clustered && node.sickUnits.has('corosync')) {
       node.joined = false;

@@ -7,7 +7,6 @@ import { formatGrubConfig } from '../../hosts/boot-loader.ts';
 import { formatProcModules } from '../../packages/dkms.ts';
 import { getArcSizeBytes, getMinArcBytes, getUsedMemoryBytes } from '../../hosts/memory.ts';
 import { routerAddress } from '../../runtime/net.ts';
-import { getGuestIpAddress, getGuestMacAddress } from '../../guests/guest.ts';
 import { unmanagedInterfacePattern } from '../../hosts/boot-blockers.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -75,33 +74,30 @@ const generatedFiles: Readonly<Record<string, ((node: SimNode, world: SimCluster
 /** Formats `/proc/net/arp` as the kernel does (arp_format_neigh_entry in net/ipv4/arp.c). */
 function formatArpTable(node: SimNode, world: SimCluster): string {
   const { corosync, guests, nodes, spec, storages } = world;
-  const vmid = spec.quorum?.qdevice?.on;
-  const device =
-    corosync.qdeviceVotes === 0
-      ? []
-      : [[corosync.qdeviceAddress, vmid === undefined ? '52:54:00:00:00:fa' : getGuestMacAddress(vmid).toLowerCase()]];
+  const deviceMac = guests.all.find(({ vmid }) => vmid === spec.quorum?.qdevice?.on)?.macAddress ?? '52:54:00:00:00:fa';
+  const device = corosync.qdeviceVotes === 0 ? [] : [[corosync.qdeviceAddress, deviceMac]];
   // The ARP entry of a server that is down expires.
   const servers = storages.allowedOn(node).flatMap(({ id, server, servedBy }) => {
-    const guest = servedBy ?? guests.all.find(({ up, inside }) => up && server !== undefined && inside?.address === server)?.vmid;
-    return server === undefined || guest === undefined || !storages.availableOn(id, node)
-      ? []
-      : [[server, getGuestMacAddress(guest).toLowerCase()]];
+    if (server === undefined || !storages.availableOn(id, node)) return [];
+    const guest = guests.all.find(({ vmid, up, inside }) =>
+      servedBy === undefined ? up && inside?.address === server : vmid === servedBy,
+    );
+    return guest === undefined ? [] : [[server, guest.macAddress]];
   });
-  const nameServers = guests.all.flatMap(({ up, wasQueried, inside, vmid: id }) =>
-    up && wasQueried && inside !== undefined ? [[inside.address, getGuestMacAddress(id).toLowerCase()]] : [],
+  const nameServers = guests.all.flatMap((guest) =>
+    guest.up && guest.wasQueried && guest.inside !== undefined ? [[guest.inside.address, guest.macAddress]] : [],
   );
-  const shareServers = listShares(node).flatMap(({ server }) =>
-    guests.all.flatMap(({ up, vmid: id }) =>
-      up && getGuestIpAddress(id) === server ? [[server, getGuestMacAddress(id).toLowerCase()]] : [],
-    ),
+  const shareServers = listShares(node, spec).flatMap(({ server }) =>
+    guests.all.flatMap((guest) => (guest.up && guest.addresses.includes(server) ? [[server, guest.macAddress]] : [])),
   );
+  const otherHosts = (spec.otherHosts ?? []).map((address, index) => [address, `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`]);
   const peers = nodes
     .filter((peer) => peer !== node && !node.isPlain)
     .flatMap((peer) =>
       [peer.address, peer.spec.secondAddress].flatMap((ip, link) => (ip === undefined ? [] : [[ip, getNodeMacAddress(peer, link)]])),
     );
   const neighbour = [
-    ...[...device, ...servers, ...nameServers, ...shareServers, ...peers].filter(
+    ...[...device, ...servers, ...nameServers, ...shareServers, ...otherHosts, ...peers].filter(
       ([ip = '']) => findRoute(world, node.name, ip) === undefined,
     ),
     ...listGatewayNeighbours(spec, node, storages.isUp),

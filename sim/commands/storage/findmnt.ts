@@ -25,7 +25,7 @@ export function simulateFindmnt(process: SimProcess): number {
 function printMountList(process: SimProcess): number {
   const file = readSimHostFile(process, '/etc/fstab');
   const fstab = (file.found ? parseSimFstab(file.text) : []).map(({ target, source, type }) => ({ target, source, fstype: type }));
-  const shares = listShares(process.node).flatMap(({ target, source, type, state }) => {
+  const shares = listShares(process.node, process.world.spec).flatMap(({ target, source, type, state }) => {
     if (state === 'unmounted') return [];
     return [state === 'idle' ? { target, source: 'systemd-1', fstype: 'autofs' } : { target, source, fstype: type }];
   });

@@ -96,7 +96,7 @@ function printRoute(process: SimProcess): number {
   const isLocal = [node.address, node.spec.secondAddress, ...(node.spec.addresses ?? [])].includes(dst);
   const hop = isLocal
     ? { type: 'local', dst, dev: 'lo', table: 'local' }
-    : { dst, ...(route === undefined ? {} : { gateway: getGateway(route).address }), dev: 'vmbr0' };
+    : { dst, ...(route === undefined ? {} : { gateway: getGateway(route, world.spec).address }), dev: 'vmbr0' };
   process.out(JSON.stringify([{ ...hop, prefsrc: node.address, flags: [], uid: 0, cache: isLocal ? ['local'] : [] }]));
   return 0;
 }

@@ -52,6 +52,8 @@ const nodeSchema = z.strictObject({
   addresses: z.array(z.string()).optional(),
   'second-address': z.string().optional(),
   votes: z.number().int().min(0).optional(),
+  'boot-id': z.string().optional(),
+  'up-for': timeSpanSchema.optional(),
   pve: z.union([z.literal(8), z.literal(9)]).optional(),
   memory: byteSizeSchema.optional(),
   'other-memory': byteSizeSchema.optional(),
@@ -209,6 +211,7 @@ const guestSchema = z.strictObject({
   kind: z.enum(['qemu', 'lxc']).optional(),
   name: z.string().optional(),
   on: z.string().optional(),
+  addresses: z.array(z.string()).optional(),
   memory: byteSizeSchema.optional(),
   takes: byteSizeSchema.optional(),
   cores: z.number().int().min(1).optional(),
@@ -331,8 +334,13 @@ export const worldSchemaShape = {
     ])
     .optional(),
   routes: z
-    .array(z.strictObject({ through: z.int(), to: z.string(), from: z.array(z.string()).optional(), hidden: z.boolean().optional() }))
+    .array(
+      z.strictObject({ through: z.int().optional(), to: z.string(), from: z.array(z.string()).optional(), hidden: z.boolean().optional() }),
+    )
     .optional(),
+  'host-names': z.array(z.strictObject({ name: z.string(), address: z.string() })).optional(),
+  'other-hosts': z.array(z.string()).optional(),
+  'state-files': z.record(z.string(), z.string()).optional(),
   crs: z.string().optional(),
   'backup-jobs': z.array(z.strictObject({ storage: z.string(), after: timeSpanSchema }).transform(toSpecFields)).optional(),
   'migration-network': z.string().optional(),
@@ -341,7 +349,12 @@ export const worldSchemaShape = {
     .strictObject({
       'two-node': z.boolean().optional(),
       qdevice: z
-        .strictObject({ votes: z.number().int().min(0).optional(), connected: z.boolean().optional(), on: z.number().int().optional() })
+        .strictObject({
+          votes: z.number().int().min(0).optional(),
+          connected: z.boolean().optional(),
+          on: z.number().int().optional(),
+          address: z.string().optional(),
+        })
         .optional(),
     })
     .transform(toSpecFields)

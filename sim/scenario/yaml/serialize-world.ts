@@ -45,6 +45,10 @@ const durationKeys: Readonly<Record<string, string>> = {
   afterMs: 'after',
   answersAfterMs: 'answers-after',
   forMs: 'for',
+  upForMs: 'up-for',
+  leftMs: 'left',
+  replacedLeftMs: 'replaced-left',
+  everyMs: 'every',
 };
 
 /** The keys inside these fields are external names, such as paths and packages, so they are not converted. */
@@ -59,7 +63,16 @@ const verbatimFields: readonly string[] = [
   'cables',
   'crushNames',
   'groupFlags',
+  'stateFiles',
+  'blockDevices',
+  'thinMetadataPercent',
+  'networks',
+  'unavailable',
+  'hosts',
 ];
+
+/** These fields map external names to specs. Only the keys of those specs are converted. */
+const namedSpecFields: readonly string[] = ['fileSystems', 'storageRoom', 'devices', 'pools', 'mappings', 'replicas', 'certificates'];
 
 function serializeFields(spec: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(spec).flatMap(([key, value]) => (value === undefined ? [] : [serializeField(key, value)])));
@@ -72,7 +85,7 @@ function serializeField(key: string, value: unknown): readonly [word: string, va
   if (span !== undefined) return [span, typeof value === 'number' ? `${Math.round(value)}ms` : value];
   const yamlKey = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   if (verbatimFields.includes(key)) return [yamlKey, value];
-  if (key === 'fileSystems' || key === 'storageRoom' || key === 'devices' || key === 'pools')
+  if (namedSpecFields.includes(key))
     return [yamlKey, Object.fromEntries(Object.entries(value as object).map(([path, entry]) => [path, serializeFields(entry as object)]))];
   if (Array.isArray(value)) return [yamlKey, value.map((item: unknown) => (isObject(item) ? serializeFields(item) : item))];
   return [yamlKey, isObject(value) ? serializeFields(value) : value];
