@@ -1,5 +1,6 @@
 /** Installs an exporter's package without the packages that it recommends. apt runs as a systemd unit, so it survives a lost connection. */
 import { aptInstallArgv, aptUpdateArgv } from '../../../clients/apt/apt-get.ts';
+import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import {
   wasDpkgBusyDuringAudit,
   formatDpkgAudit,
@@ -53,7 +54,8 @@ export const installExporterHandler: MachineStepHandler = {
   traits: { ...propertiesByStepKind.upgrade, awaited: 'apt-get install to finish', usuallyS: 20 },
   remember: async (step, context) => {
     const { hostShell, id } = await assertExporterPortFree(step, context);
-    const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
+    const { hold_paths = context.runtime.config.hold_paths } = getPlannedSettings({ ...step, node: id.on }, context);
+    const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(hold_paths) });
     assertMachineNotOnHold(id.on, hold, context);
     return { whole: audit.known && audit.value === '' };
   },
