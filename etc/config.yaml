@@ -34,8 +34,8 @@
 
 # How guests are moved and patched. A selector is a VMID, the name of a guest, `tag:NAME`, `pool:NAME`,
 # `type:ct`, `type:vm` or `all`. For each setting, the first of these that has it wins, and two tags that
-# disagree are an error. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA
-# state is set to `ignored` for that time and restored afterwards.
+# disagree are an error. Tags match in any letter case. HA guests are moved by the HA manager according to its
+# rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.
 #guests:
 
 #   What happens to a running guest when its node must be emptied, by selector:

@@ -6,13 +6,18 @@ import { getConfigAt, getSimGuestTags, type RunHistory } from './history.ts';
 
 type ConfiguredWorld = Pick<RunHistory, 'world' | 'config'>;
 
-/** Lists the keys that stand for the guest, in groups from the most to the least specific. */
+/** Tags match in any letter case, so they are compared in lower case. */
+export function foldTagCase(key: string): string {
+  return key.startsWith('tag:') ? key.toLowerCase() : key;
+}
+
+/** Lists the keys that stand for the guest, in groups from the most to the least specific. Compare them after `foldTagCase`. */
 export function listGuestKeys(vmid: number, world: RunHistory['world']): readonly (readonly string[])[] {
   const { name, kind, pool } = world.guests.find(vmid) ?? world.spec.guests?.[vmid] ?? {};
   return [
     [`${vmid}`],
     name === undefined ? [] : [name, `name:${name}`],
-    getSimGuestTags(vmid, world).map((tag) => `tag:${tag}`),
+    getSimGuestTags(vmid, world).map((tag) => foldTagCase(`tag:${tag}`)),
     pool === undefined ? [] : [`pool:${pool}`],
     [kind === 'lxc' ? 'type:ct' : 'type:vm'],
     ['all'],
@@ -25,7 +30,9 @@ function readMostSpecific<Value>(
   world: RunHistory['world'],
   entries: readonly (readonly [string, Value])[],
 ): readonly Value[] {
-  const groups = listGuestKeys(vmid, world).map((keys) => entries.filter(([key]) => keys.includes(key)).map(([, value]) => value));
+  const groups = listGuestKeys(vmid, world).map((keys) =>
+    entries.filter(([key]) => keys.includes(foldTagCase(key))).map(([, value]) => value),
+  );
   return [...new Set(groups.find((values) => values.length > 0))];
 }
 
@@ -58,7 +65,7 @@ export function isListedForPatching(vmid: number, { world, config: { guests, mac
   const listedName = typeof entry === 'object' ? entry.name : entry;
   const others = Object.entries(guests.patch).filter(([key]) => key !== `${vmid}`);
   const keys = listGuestKeys(vmid, world).flat();
-  const isForbidden = others.some(([key, value]) => value === 'never' && keys.includes(key));
+  const isForbidden = others.some(([key, value]) => value === 'never' && keys.includes(foldTagCase(key)));
   const choices = readMostSpecific(
     vmid,
     world,

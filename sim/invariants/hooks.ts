@@ -1,6 +1,6 @@
 /** Checks the promises of hooks against what the simulated programs really saw. */
 import type { WorldEvent } from '../world/events.ts';
-import { listGuestKeys } from './configuration.ts';
+import { foldTagCase, listGuestKeys } from './configuration.ts';
 import { type RunHistory } from './history.ts';
 
 type Environment = Extract<WorldEvent, { type: 'hook.started' }>['environment'];
@@ -44,7 +44,7 @@ export function checkBeforeHooksRan({ facts, journal, config, world }: RunHistor
   };
   for (const { at, event } of journal)
     for (const [name, { for: scope, only }] of hooks) {
-      const isSelected = (keys: readonly string[]) => only?.some((target) => keys.includes(`${target}`)) ?? true;
+      const isSelected = (keys: readonly string[]) => only?.some((target) => keys.includes(foldTagCase(`${target}`))) ?? true;
       if (scope === 'nodes' && event.type === 'step.started') {
         const [, node] = /^pve\/([^/]+)\/(upgrade|reboot)$/.exec(event.step) ?? [];
         if (node !== undefined && isSelected([node]) && !isPrepared(at, `hook ${name} for node ${node}`))

@@ -1,5 +1,6 @@
 /** Checks that a run with targets patches nothing else. The targets are read as they were typed, not as the run has resolved them. */
 import { describeCommand } from './disruptions.ts';
+import { foldTagCase } from './configuration.ts';
 import { getSimGuestTags, type RunHistory } from './history.ts';
 
 /** Guests that move, shut down or restart do not count, because patching a node or a storage server involves them. */
@@ -24,6 +25,6 @@ function isMeantBy(word: string, machine: string, { world, config }: RunHistory)
   if (entry?.host !== undefined) return world.machines.at(entry.host)?.name === machine;
   const [, type, vmid, name] = /^(vm|ct) (\d+) \((.*)\)$/.exec(machine) ?? [];
   if (vmid === undefined) return word === machine || word === `node:${machine}`;
-  const tags = getSimGuestTags(Number(vmid), world).map((tag) => `tag:${tag}`);
-  return entry?.vmid === Number(vmid) || [vmid, name, `type:${type}`, ...tags].includes(word);
+  const tags = getSimGuestTags(Number(vmid), world).map((tag) => foldTagCase(`tag:${tag}`));
+  return entry?.vmid === Number(vmid) || [vmid, name, `type:${type}`, ...tags].includes(foldTagCase(word));
 }

@@ -7,7 +7,7 @@ import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { formatScheduledStart, parseSchedule } from '../model/time/schedule.ts';
 import { listConfigKeys, isYamlMapping, getValueAtPath } from './schema-keys.ts';
 import { listUnifiControllers, listConfiguredMachines } from './machine-settings.ts';
-import { findGuestConfigByVmid, listSelectingKeys } from './guest-patching.ts';
+import { findGuestConfigByVmid, listSelectingKeys, parseExclusion } from './guest-patching.ts';
 import { configSchema, type Config } from './schema.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { listNodesWithout } from './node-settings.ts';
@@ -128,7 +128,9 @@ function summarizeGuestPatching(config: Pick<Config, 'guests'>): readonly string
   const single = [...selecting].flatMap((key) => (findName(key) === undefined ? [] : [`${key} (${findName(key) ?? ''})`]));
   const groups = [...selecting].filter((key) => findName(key) === undefined && key !== 'all');
   const withSnapshot = entries.filter(([, entry]) => typeof entry === 'object' && (entry.snapshot ?? false) !== false).map(([key]) => key);
-  const excluded = entries.filter(([key]) => !selecting.has(key)).map(([key, entry]) => (entry === false ? key : `${key} (never)`));
+  const excluded = entries
+    .filter(([key]) => !selecting.has(key))
+    .map(([key, entry]) => (parseExclusion(entry) === false ? key : `${key} (never)`));
   const formatLine = (label: string, keys: readonly string[]) => (keys.length === 0 ? [] : [`${label}: ${formatTruncatedList(keys)}`]);
   return [
     ...formatCountedList('guest', 'is patched', 'are patched', single),

@@ -1,8 +1,8 @@
 /** Decides from `guests.patch` whether a guest is patched, and with which settings. */
 import { resolveGuestSetting, type SelectedSetting, type SelectedValue } from '../model/guests/selected-setting.ts';
-import { parseGuestSelector, parseVmidReference, type SelectableGuest } from '../model/guests/selector.ts';
+import { findGuestName, isSameTag, parseGuestSelector, type SelectableGuest } from '../model/guests/selector.ts';
 import { formatList } from '../model/text/format.ts';
-import type { GuestPatchEntry } from './sections/guest-patch.ts';
+import { parsePatchSwitch, type GuestPatchEntry } from './sections/guest-patch.ts';
 import type { Config } from './sections/top-level.ts';
 import { formatConfigKeyWithLocation, type WithConfigSource } from './source.ts';
 
@@ -33,26 +33,32 @@ export type GuestSelection =
   | { readonly kind: 'conflict'; readonly conflict: PatchConflict }
   | { readonly kind: 'unknown'; readonly selector: string };
 
-/** Returns the entry that selects this VMID, with the name that the guest must have. */
+/**
+ * Returns the entry that selects this VMID, with the name that the guest must have. A word such as `never` or `no` is not returned, because
+ * it selects only a guest that is called so, and excludes any other.
+ */
 export function findGuestConfigByVmid({ guests }: GuestsConfig, vmid: number): (EntrySettings & { readonly name: string }) | undefined {
   const entry = guests.patch[vmid];
-  if (typeof entry === 'string') return { name: entry };
+  if (typeof entry === 'string') return parseExclusion(entry) === undefined ? { name: entry } : undefined;
   return typeof entry === 'object' ? { ...entry, name: entry.name ?? '' } : undefined;
 }
 
 /** Lists the keys of the entries that select guests, as opposed to those that exclude them. */
 export function listSelectingKeys({ guests }: GuestsConfig): readonly string[] {
-  return Object.entries(guests.patch).flatMap(([key, entry]) => (entry === false || isNever(entry, key) ? [] : [key]));
+  return Object.entries(guests.patch).flatMap(([key, entry]) => (parseExclusion(entry) === undefined ? [key] : []));
 }
 
-/** Below a VMID, the word is the name of a guest. */
-function isNever(entry: GuestPatchEntry, key: string): boolean {
-  return entry === 'never' && parseVmidReference(key) === undefined;
+export function parseExclusion(entry: GuestPatchEntry): false | 'never' | undefined {
+  const word = parsePatchSwitch(entry);
+  return word === true ? undefined : word;
 }
 
 /** Does not compare the guest's name with that in its VMID entry. */
 export function decideGuestSelection({ guests: { patch } }: GuestsConfig, guest: PatchCandidate): GuestSelection {
-  const choice = resolveGuestSetting(patch, guest, (entry, key) => (isNever(entry, key) ? undefined : entry !== false));
+  const readExclusion = (entry: GuestPatchEntry, key: string) =>
+    key === `${guest.vmid}` && entry === findGuestName(guest) ? undefined : parseExclusion(entry);
+  const isNever = (entry: GuestPatchEntry, key: string) => readExclusion(entry, key) === 'never';
+  const choice = resolveGuestSetting(patch, guest, (entry, key) => (isNever(entry, key) ? undefined : readExclusion(entry, key) !== false));
   if (choice.kind === 'unset' || (choice.kind === 'set' && !choice.value)) return { kind: 'unselected' };
   // A template or a forbidden guest is not selected with a whole pool or type, because every run would report it as skipped.
   const isBroad = choice.kind === 'set' && ['pool', 'type', 'all'].includes(parseGuestSelector(choice.selector)?.kind ?? '');
@@ -112,6 +118,8 @@ export function describePatchConflict(
   const keys = formatList(selectors.map((selector) => formatConfigKeyWithLocation(config, ['guests', 'patch', selector])));
   const [key, ownName] = [`guests.patch.${vmid}`, name === '' ? 'NAME' : name];
   const why = `${keys} disagree about ${setting ?? 'whether to patch it'}`;
+  const isOneTag = selectors.every((selector) => isSameTag(selector, selectors[0] ?? ''));
+  if (isOneTag) return { why, remedy: 'keep only one of these entries, because tags match in any letter case' };
   const lastResort = 'or remove one of the tags from the guest';
   if (setting === undefined) return { why, remedy: `decide with ${key}: ${ownName} or ${key}: false, ${lastResort}` };
   const hasEntry = findGuestConfigByVmid(config, vmid) !== undefined;

@@ -31,7 +31,8 @@ function resolveMachineReference(reference: MachineReference, config: Pick<Confi
   )?.[0];
   if (machineKey !== undefined) return machineKey;
   const [guest, ...more] = Object.keys(config.guests.patch).filter(
-    (vmid) => findGuestConfigByVmid(config, Number(vmid))?.name === reference,
+    (key) =>
+      parseVmidReference(key) !== undefined && (findGuestConfigByVmid(config, Number(key))?.name ?? config.guests.patch[key]) === reference,
   );
   if (guest !== undefined && more.length === 0) return Number(guest);
   return fqdnPattern.test(reference) ? reference.replace(/\..*/, '') : reference;

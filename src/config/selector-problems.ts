@@ -2,6 +2,7 @@
 import {
   findGuestName,
   formatGuestSelector,
+  hasTag,
   matchGuestSelector,
   parseGuestSelector,
   type GuestSelector,
@@ -86,7 +87,7 @@ function explainNoMatch(selector: GuestSelector, guests: readonly SelectableGues
     case 'vmid':
       return 'no VM or container has this VMID';
     case 'name':
-      return guests.some(({ tags }) => tags.includes(selector.name))
+      return guests.some((guest) => hasTag(guest, selector.name))
         ? `no guest is called ${selector.name}: did you mean tag:${selector.name}?`
         : withSuggestion('no guest is called', selector.name, findGuestName);
     case 'tag':

@@ -37,6 +37,8 @@ for (const [policy, guest, expected] of [
   ['{type:vm: shutdown, pool:test: leave, dns: leave}', pihole, 'migrate'],
   ['{tag:dns: shutdown, tag:home: shutdown}', pihole, 'shutdown'],
   ['{tag:dns: shutdown, tag:home: leave}', pihole, 'block'],
+  ['{tag:DNS: shutdown}', pihole, 'shutdown'],
+  ['{tag:dns: shutdown, tag:DNS: leave}', pihole, 'block'],
   ['{tag:dns: shutdown, tag:home: leave, pihole: restart}', pihole, 'restart'],
   ['{all: leave}', { ...pihole, name: 'constructor' }, 'leave'],
   ['{all: leave, db: shutdown}', { ...pihole, name: '' }, 'block'],
@@ -64,6 +66,19 @@ for (const [guests, guest, expected] of [
   ['patch: {tag:dns: never, type:ct: true}', pihole, 'unselected'],
   ['patch: {tag:dns: false, tag:home: true}', pihole, 'conflict'],
   ['patch: {tag:dns: {snapshot: true}, tag:home: true}', pihole, 'selected'],
+  ['patch: {type:ct: true, tag:DNS: never}', pihole, 'unselected'],
+  ['patch: {110: pihole, tag:dns: never}', { ...pihole, tags: ['Dns'] }, 'forbidden'],
+  ['patch: {110: pihole}, never_patch_tags: [DNS]', pihole, 'forbidden'],
+  ['patch: {tag:dns: true, tag:DNS: never}', pihole, 'forbidden'],
+  ['patch: {tag:dns: true, tag:DNS: false}', pihole, 'conflict'],
+  ['patch: {tag:dns: true, tag:DNS: true}', { ...pihole, tags: ['DNS', 'dns'] }, 'selected'],
+  ['patch: {all: true, 110: never}', pihole, 'unselected'],
+  ['patch: {pihole: true, 110: Never}', pihole, 'forbidden'],
+  ['patch: {pihole: true, 110: no}', pihole, 'unselected'],
+  ['patch: {all: true, 110: off}', unlisted, 'unselected'],
+  ['patch: {110: never}', { ...pihole, name: 'never' }, 'selected'],
+  ['patch: {110: off}', { ...pihole, name: 'off' }, 'selected'],
+  ['patch: {all: true, name:never: never}', { ...pihole, name: 'never' }, 'unselected'],
   ['patch: {type:ct: true}', { ...pihole, template: true }, 'unselected'],
   ['patch: {all: true, tag:db: false}', unlisted, 'unknown'],
   ['patch: {110: pihole, tag:db: never}', unlisted, 'unknown'],
@@ -110,6 +125,22 @@ test('names the entries that disagree, and an entry that ends the conflict', () 
   });
   for (const line of ['guests.patch.110: { name: pihole, snapshot: false }', 'guests.patch.110: false'])
     assert.equal(findPatchConflict(load(tags + line), pihole), undefined);
+});
+
+test('advises keeping one of two entries that differ only in the letter case of their tag', () => {
+  const config = load('guests:\n  patch:\n    tag:dns: true\n    tag:DNS: false\n');
+  assert.deepEqual(describePatchConflict(findPatchConflict(config, pihole) ?? assert.fail(), pihole, config), {
+    why: 'guests.patch.tag:dns (c:3) and guests.patch.tag:DNS (c:4) disagree about whether to patch it',
+    remedy: 'keep only one of these entries, because tags match in any letter case',
+  });
+});
+
+test('an exclusion below an unknown VMID is a lost protection, however it is written', () => {
+  const config = load('guests.patch: {all: true, 111: never, 112: no, 113: false, 114: gone}');
+  assert.deepEqual(
+    findUnmatchedSelectors(config, [pihole]).map(({ isSelecting }) => isSelecting),
+    [false, false, false, true],
+  );
 });
 
 test('finds the selectors that match nothing, unless that is unknown', () => {

@@ -24,7 +24,7 @@ const entrySchema = z.union(
 
 export type GuestPatchEntry = z.infer<typeof entrySchema>;
 
-/** Below a VMID every word is a name, even `no`. Below other selectors, a word is a switch. */
+/** Below a VMID the word is kept as it was written, because it may be the name of the guest. */
 export function parsePatchSwitch(value: unknown): boolean | 'never' | undefined {
   return typeof value === 'string' && /^\s*never\s*$/i.test(value) ? 'never' : parseBoolean(value);
 }

@@ -37,5 +37,5 @@ export const guestsSchema = z
   })
   .prefault({})
   .describe(
-    'How guests are moved and patched. A selector is a VMID, the name of a guest, `tag:NAME`, `pool:NAME`, `type:ct`, `type:vm` or `all`. For each setting, the first of these that has it wins, and two tags that disagree are an error. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.',
+    'How guests are moved and patched. A selector is a VMID, the name of a guest, `tag:NAME`, `pool:NAME`, `type:ct`, `type:vm` or `all`. For each setting, the first of these that has it wins, and two tags that disagree are an error. Tags match in any letter case. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.',
   );

@@ -4,7 +4,7 @@ import { findMachineConfigByVmid, isGuestConfiguredForPatching } from '../../con
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { formatGuestSelector, matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
+import { formatGuestSelector, hasTag, matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { RunTargets, TargetMachine } from '../../model/plan/targets.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { Finding } from '../../model/run/finding.ts';
@@ -210,7 +210,7 @@ function explainUnknownTarget(word: string, selector: GuestSelector | undefined,
 
 function suggestTarget(word: string, candidates: TargetCandidates): string | undefined {
   const guests = listGuests(candidates);
-  if (guests.some(({ tags }) => tags.includes(word))) return `tag:${word}`;
+  if (guests.some((guest) => hasTag(guest, word))) return `tag:${word}`;
   if (guests.some(({ pool }) => pool === word)) return `pool:${word}`;
   if (candidates.stages.includes(word)) return `--stage ${word}`;
   const type = parseGuestSelector(`type:${word}`);

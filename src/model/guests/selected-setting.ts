@@ -1,9 +1,11 @@
 /** Decides which entry gives a guest a setting, in a configuration section that is keyed by selectors. */
 import {
   formatGuestSelector,
+  isSameTag,
   listMatchingSelectors,
   listUnknownSelectorKinds,
   parseGuestSelector,
+  type GuestSelector,
   type SelectableGuest,
 } from './selector.ts';
 
@@ -20,6 +22,12 @@ export type SelectedSetting<Value> =
   | { readonly kind: 'conflict'; readonly entries: readonly SelectedValue<Value>[] }
   /** The entry with this key would decide if it matched, and the fact that it asks about is unknown. */
   | { readonly kind: 'unknown'; readonly selector: string };
+
+/** Lists the keys under which a selector may be found. Those of a tag may differ in letter case, and then count like different tags. */
+function listSpellings(selector: GuestSelector, entries: Readonly<Record<string, unknown>>): readonly string[] {
+  const text = formatGuestSelector(selector);
+  return selector.kind === 'tag' ? Object.keys(entries).filter((key) => isSameTag(key, text)) : [text];
+}
 
 /**
  * Returns the value of the most specific entry that matches the guest and has the setting.
@@ -43,7 +51,7 @@ export function resolveGuestSetting<Entry, Value>(
       const selector = Object.keys(entries).find((key) => parseGuestSelector(key)?.kind === kind && lookUp(key).length > 0);
       if (selector !== undefined) return { kind: 'unknown', selector };
     }
-    const found = selectors.flatMap((selector) => lookUp(formatGuestSelector(selector)));
+    const found = [...new Set(selectors.flatMap((selector) => listSpellings(selector, entries)))].flatMap(lookUp);
     const [first, ...others] = found;
     if (first === undefined) continue;
     const agree = others.every(({ value }) => JSON.stringify(value) === JSON.stringify(first.value));

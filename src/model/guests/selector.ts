@@ -115,9 +115,22 @@ export function listUnknownSelectorKinds(guest: SelectableGuest): readonly Guest
   return [...(findGuestName(guest) === undefined ? (['name'] as const) : []), ...(guest.unknownGroups ?? [])];
 }
 
-/** Names, tags and pools must be equal, including their case. A pool does not include the pools that are nested in it. */
+/**
+ * Tags are equal in any letter case. Proxmox VE stores a tag in lower case unless the cluster's tag style is case-sensitive, so the
+ * spelling that an administrator has typed may not be the stored one.
+ */
+export function isSameTag(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase();
+}
+
+export function hasTag({ tags }: Pick<SelectableGuest, 'tags'>, tag: string): boolean {
+  return tags.some((own) => isSameTag(own, tag));
+}
+
+/** Names and pools must be equal, including their case. A pool does not include the pools that are nested in it. */
 export function matchGuestSelector(selector: GuestSelector, guest: SelectableGuest): 'match' | 'no-match' | 'unknown' {
   if (listUnknownSelectorKinds(guest).includes(selector.kind)) return 'unknown';
+  if (selector.kind === 'tag') return hasTag(guest, selector.tag) ? 'match' : 'no-match';
   const text = formatGuestSelector(selector);
   const own = listMatchingSelectors(guest).flatMap(({ selectors }) => selectors);
   return own.some((other) => formatGuestSelector(other) === text) ? 'match' : 'no-match';

@@ -7,7 +7,6 @@ import {
   listSelectingKeys,
 } from '../../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
-import { parsePatchSwitch } from '../../config/sections/guest-patch.ts';
 import { matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
@@ -106,16 +105,11 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: s
   if (guest.name !== name)
     return {
       why: `${configKey} expects the name ${name}, so the VMID may now belong to a different guest`,
-      remedy: `if this is the right guest, change the entry to ${vmid}: ${guest.name}${meansExclusion(name) ? `; to exclude it, write ${vmid}: false` : ''}`,
+      remedy: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
     };
   if (objection !== undefined) return objection;
   if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}` };
   return getNotRunningSkipReason(guest);
-}
-
-function meansExclusion(name: string): boolean {
-  const word = parsePatchSwitch(name);
-  return word === false || word === 'never';
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */

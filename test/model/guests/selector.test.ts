@@ -43,7 +43,8 @@ const pihole: SelectableGuest = { vmid: 110, kind: 'lxc', name: 'pihole', tags: 
 const match = (text: string, guest = pihole) => matchGuestSelector(parseGuestSelector(text) ?? assert.fail(text), guest);
 
 test('matches by VMID, name, tag, pool and type', () => {
-  for (const text of ['110', 'pihole', 'tag:dns', 'tag:home', 'pool:prod/eu', 'type:ct', 'all']) assert.equal(match(text), 'match', text);
+  for (const text of ['110', 'pihole', 'tag:dns', 'tag:DNS', 'tag:home', 'pool:prod/eu', 'type:ct', 'all'])
+    assert.equal(match(text), 'match', text);
   for (const text of ['111', 'dns', 'Pihole', 'tag:pihole', 'pool:prod', 'type:vm', 'name:all', 'name:110'])
     assert.equal(match(text), 'no-match', text);
 });

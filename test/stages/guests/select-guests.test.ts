@@ -91,6 +91,8 @@ test('skips a guest whose tags disagree', () => {
   ]);
 });
 
-test('does not patch a guest whose entry is no, and says how to exclude it', () => {
-  assert.match(listSkipped({ all: true, 101: 'no' }, guest(101, { name: 'web' }))[0]?.remedy ?? '', /to exclude it, write 101: false$/);
+test('reads no below a VMID as an exclusion, unless the guest is called so', () => {
+  const guests = knownValue([guest(101, { name: 'web' }), guest(102, { name: 'no' })]);
+  const selection = selectGuestsToPatch(config({ guests: { patch: { all: true, 101: 'no', 102: 'no' } } }), { guests, nodes: [] });
+  assert.deepEqual([selection.machines.map(({ title }) => title), selection.skippedMachines], [['vm 102 (no)'], []]);
 });
