@@ -5,6 +5,7 @@ import { createLocalShell } from '../../../src/adapters/shell/local-shell.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { ShellError, type CommandLogEntry } from '../../../src/ports/shell.ts';
 import type { CommandResult, ShellCommand, Host, Shell } from '../../../src/ports/shell.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 
 const clock = createSystemClock();
 const own: Host = { name: 'pve1', own: true };
@@ -40,7 +41,7 @@ function shell(): { readonly cluster: Shell; readonly notes: CommandLogEntry[]; 
 
 test('the own node is reached without ssh, the others through it', async () => {
   const { cluster, ssh } = shell();
-  assert.equal((await cluster.run(own, { argv: ['echo', 'here'], deadlineMs: 5000, effect: 'reads' })).stdout, 'here\n');
+  assert.equal((await cluster.run(own, { argv: ['echo', 'here'], deadlineMs: generousTimeoutMs, effect: 'reads' })).stdout, 'here\n');
   assert.equal((await cluster.run(other, command)).exitCode, 7);
   await cluster.disconnect(own);
   await cluster.disconnect(other);

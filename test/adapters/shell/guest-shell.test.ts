@@ -13,14 +13,15 @@ import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
 import { dpkgAuditQuery } from '../../../src/clients/apt/dpkg.ts';
 import { osCodenameQuery } from '../../../src/clients/linux/host.ts';
 import { runQueries } from '../../../src/clients/core/query.ts';
-import { ShellError, type CommandResult, type Argv, type ShellCommand, type Host } from '../../../src/ports/shell.ts';
+import { ShellError, type CommandResult, type Argv, type Shell, type ShellCommand, type Host } from '../../../src/ports/shell.ts';
 import { startGuestAgentServer } from '../../guest-agent-server.ts';
 import { toCommandResult, readRecording } from '../../recorded.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 
 const node: Host = { name: 'pve2', own: false };
 const container: Host = { name: 'ct 110 (dns1)', own: false, through: { node, kind: 'lxc', vmid: 110 } };
 const vm: Host = { name: 'vm 105 (web)', own: false, through: { node, kind: 'qemu', vmid: 105 } };
-const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 20_000, effect: 'reads' });
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: generousTimeoutMs, effect: 'reads' });
 const local = createLocalShell({ clock: createSystemClock() });
 
 const clock = createSystemClock();
@@ -32,7 +33,7 @@ before(async () => {
   const run = ([program = '', ...rest]: readonly string[], stdin?: string) =>
     local.run(
       { name: 'in it', own: true },
-      { ...reads(program, ...rest), deadlineMs: 120_000, maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) },
+      { ...reads(program, ...rest), maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) },
     );
   agent = await startGuestAgentServer(join(folder, '105.qga'), { run, answers: () => agentAnswers, left: () => leftByAgent });
 });
@@ -41,25 +42,28 @@ after(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** This folder holds a fake `lxc-attach` that runs its arguments locally. */
+/**
+ * This folder holds a fake `lxc-attach` that runs its arguments locally. For container 111 it hangs, and makes the `timeout` around it
+ * expire at once.
+ */
 const programs = join(folder, 'programs');
 mkdirSync(programs);
 const attach = `#!/bin/sh
-[ "$2" = 111 ] && echo asked >>${folder}/frozen && exec sleep 50
+[ "$2" = 111 ] && echo asked >>${folder}/frozen && kill -ALRM $PPID && exec sleep 300
 [ "$1 $2 $3" = "-n 110 --" ] || exit 1
 shift 3
 exec "$@"
 `;
 writeFileSync(join(programs, 'lxc-attach'), attach, { mode: 0o755 });
-// The fake `timeout` keeps the tests from waiting for a hung container.
-writeFileSync(join(programs, 'timeout'), '#!/bin/sh\nshift 3\nexec /usr/bin/timeout -s KILL 0.3 "$@"\n', { mode: 0o755 });
 
 type Tool = (host: Host, command: ShellCommand) => Promise<CommandResult>;
 
 /** Simulates a node on which `lxc-attach` and the agent socket work. */
 const short: Tool = (host, { argv, ...command }) => {
   assert.equal(host, node);
-  const words = argv.map((word) => word.replace('/var/run/qemu-server', folder));
+  // An agent that answers may take its time on a busy machine, and there is no need to wait long for one that never will.
+  const alarm = `alarm ${agentAnswers ? generousTimeoutMs / 1000 : 1};`;
+  const words = argv.map((word) => word.replace('/var/run/qemu-server', folder).replaceAll('alarm 5;', alarm));
   const found = argv[0] === 'sh' ? ['env', `PATH=${programs}:/usr/bin:/bin`, ...words] : words;
   return local.run({ name: 'here', own: true }, { ...command, argv: found as unknown as Argv });
 };
@@ -192,9 +196,17 @@ test('runs qm guest exec on the local node in a separate unit, with its input', 
 });
 
 test('real apt and dpkg answer the package queries in a guest as they do on a node', async () => {
+  const patient: Shell = {
+    ...shell,
+    runAll: (host, commands) =>
+      shell.runAll(
+        host,
+        commands.map((command) => ({ ...command, deadlineMs: generousTimeoutMs })),
+      ),
+  };
   for (const host of [container, vm]) {
     const { pending, audit, release, held } = await runQueries(
-      { shell, host },
+      { shell: patient, host },
       { pending: upgradeSimulationQuery, audit: dpkgAuditQuery, release: osCodenameQuery, held: heldPackagesQuery },
     );
     assert.ok(pending.known, pending.known ? '' : pending.why);

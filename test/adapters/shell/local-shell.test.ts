@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -8,14 +8,14 @@ import { createLocalShell } from '../../../src/adapters/shell/local-shell.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
 import type { Argv, ShellCommand, Host } from '../../../src/ports/shell.ts';
+import { generousTimeoutMs, ManualClock, waitUntil } from '../manual-clock.ts';
 import { ofProcess } from '../ssh/sshd.ts';
 
-const clock = createSystemClock();
-const shell = createLocalShell({ clock });
+const shell = createLocalShell({ clock: createSystemClock() });
 const host: Host = { name: 'pve1', own: true };
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-local-'));
 after(() => rmSync(folder, { recursive: true }));
-const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 20_000, effect: 'reads' });
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: generousTimeoutMs, effect: 'reads' });
 
 async function noAnswer(call: Promise<unknown>): Promise<ShellError> {
   const error = await call.then(
@@ -98,29 +98,46 @@ test('gives no result for a command killed by a signal', async () => {
   assert.match((await noAnswer(shell.run(host, reads('sh', '-c', 'kill -KILL $$')))).message, /killed by SIGKILL/);
 });
 
+/**
+ * Runs a command until it has written process ids into `file`, lets its deadline pass, and waits until the shell has sent the first signal.
+ *
+ * @returns also `finish`, which lets the time until the second signal pass, and returns the shell's error.
+ */
+async function runIntoDeadline(file: string, ...argv: Argv) {
+  const clock = new ManualClock();
+  const error = noAnswer(createLocalShell({ clock }).run(host, { ...reads(...argv), deadlineMs: 1_000 }));
+  let hasEnded = false;
+  void error.then(() => (hasEnded = true));
+  await waitUntil(() => existsSync(file) && readFileSync(file, 'utf8').endsWith('\n'));
+  clock.advance(1_000);
+  await waitUntil(() => hasEnded || clock.startedTimers === 2);
+  const pids = readFileSync(file, 'utf8').trim().split(' ').map(Number);
+  return { pids, finish: () => (clock.advance(2_000), error) };
+}
+
 test('kills a command and its children at the deadline, even if they ignore the first signal', async () => {
-  const pids = join(folder, 'pids');
-  const script = `trap '' TERM; sleep 60 & echo $$ $! >${pids}; wait; while :; do sleep 60; done`;
-  const error = await noAnswer(shell.run(host, { ...reads('sh', '-c', script), deadlineMs: 1_000 }));
-  assert.match(error.message, /no answer within 1 s/);
-  const started = readFileSync(pids, 'utf8').trim().split(' ').map(Number);
-  assert.equal(started.length, 2);
-  const end = clock.elapsed() + 5000;
-  while (started.some(isAlive) && clock.elapsed() < end) await clock.sleep(10);
-  assert.deepEqual(started.filter(isAlive), []);
+  const file = join(folder, 'pids');
+  const { pids, finish } = await runIntoDeadline(file, 'sh', '-c', `trap '' TERM; sleep 300 & echo $$ $! >${file}; wait; sleep 300`);
+  assert.deepEqual(pids.map(isAlive), [true, true]);
+  assert.match((await finish()).message, /no answer within 1 s/);
+  await waitUntil(() => !pids.some(isAlive));
 });
 
 test('does not force-kill a command that exits on request', async () => {
-  const output = join(folder, 'said');
-  await noAnswer(shell.run(host, { ...reads('sh', '-c', `trap 'echo bye >${output}; exit' TERM; sleep 60 & wait`), deadlineMs: 1_000 }));
+  const [file, output] = [join(folder, 'polite'), join(folder, 'said')];
+  const script = `trap 'echo bye >${output}; exit' TERM; sleep 300 & echo $$ >${file}; wait`;
+  const { pids, finish } = await runIntoDeadline(file, 'sh', '-c', script);
+  await waitUntil(() => !pids.some(isAlive));
+  await finish();
   assert.equal(readFileSync(output, 'utf8'), 'bye\n');
 });
 
 test('a daemon that keeps the output open does not keep us waiting past the deadline', async () => {
-  const pid = join(folder, 'daemon');
-  await noAnswer(shell.run(host, { ...reads('setsid', 'sh', '-c', `echo $$ >${pid}; exec sleep 30`), deadlineMs: 1_000 }));
-  const daemon = Number(readFileSync(pid, 'utf8'));
-  if (isAlive(daemon)) process.kill(daemon, 'SIGKILL');
+  const file = join(folder, 'daemon');
+  const { pids, finish } = await runIntoDeadline(file, 'setsid', 'sh', '-c', `echo $$ >${file}; exec sleep 300`);
+  await finish();
+  assert.deepEqual(pids.map(isAlive), [true]);
+  for (const pid of pids) process.kill(pid, 'SIGKILL');
 });
 
 test('returns batch results in order and continues after a failed, missing or killed command', async () => {
@@ -156,7 +173,7 @@ test('it works although the folder we were started in is gone', () => {
     import { createLocalShell } from '${modules('shell/local-shell')}';
     import { createSystemClock } from '${modules('process/system-clock')}';
     rmdirSync('${gone}');
-    const answer = await createLocalShell({ clock: createSystemClock() }).run({ name: 'pve1', own: true }, { argv: ['pwd'], deadlineMs: 5000, effect: 'reads' });
+    const answer = await createLocalShell({ clock: createSystemClock() }).run({ name: 'pve1', own: true }, { argv: ['pwd'], deadlineMs: ${generousTimeoutMs}, effect: 'reads' });
     process.stdout.write(answer.stdout);
   `;
   const file = join(folder, 'gone.mts');

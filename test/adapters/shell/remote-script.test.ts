@@ -4,9 +4,10 @@ import { test } from 'node:test';
 import { CommandBatchOutputParser, type CommandResultWithoutDuration } from '../../../src/adapters/shell/marked-output.ts';
 import { buildCommandBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
 import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 
 const MARK = 'proxroll-00';
-const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 1000, effect: 'reads' });
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: generousTimeoutMs, effect: 'reads' });
 const three = [reads('a'), reads('b'), reads('c')].map((command) => ({ ...command, maxOutputBytes: 1000 }));
 
 /** Parses all results from this output, fed to the parser in chunks of equal length. */
@@ -63,11 +64,11 @@ test('keeps the result delimiter out of process listings', () => {
 });
 
 test('kills a command on its host at the deadline, even after the caller has gone', () => {
-  const command = { ...reads('sh', '-c', 'sleep 40 & sleep 40; echo late'), deadlineMs: -4000 };
+  const command = { ...reads('sh', '-c', 'sleep 400 & sleep 400; echo late'), deadlineMs: -4000 };
   const { stdout, stderr } = spawnSync('sh', ['-c', buildCommandBatchScript([command, reads('echo', 'next')], 'none')], {
     input: `${MARK}\n`,
     encoding: 'utf8',
-    timeout: 20_000,
+    timeout: generousTimeoutMs,
   });
   const [late, next] = answers(stdout, stderr, 1000);
   assert.deepEqual([late?.exitCode, late?.failure, next?.stdout], [137, 'the command was killed by SIGKILL', 'next\n']);

@@ -7,10 +7,11 @@ import { createSystemClock, createSystemRandom } from '../../../src/adapters/pro
 import type { NetworkDeviceSshLogin } from '../../../src/model/guests/guest.ts';
 import { ShellError, type Host, type ShellErrorKind } from '../../../src/ports/shell.ts';
 import { getDeviceHostKeyFingerprint, startDeviceSshServer, type DeviceSshServer } from '../../device-ssh-server.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 
 const password = 'only the devices know this';
-const uptime = { argv: ['cat', '/proc/uptime'], deadlineMs: 20_000, effect: 'reads' } as const;
-const reboot = { argv: ['reboot'], deadlineMs: 20_000, effect: 'changes' } as const;
+const uptime = { argv: ['cat', '/proc/uptime'], deadlineMs: generousTimeoutMs, effect: 'reads' } as const;
+const reboot = { argv: ['reboot'], deadlineMs: generousTimeoutMs, effect: 'changes' } as const;
 
 describe('a network device over ssh', () => {
   let served: DeviceSshServer;
@@ -31,7 +32,13 @@ describe('a network device over ssh', () => {
   };
   const shell = (known = password) => {
     const hostKeyFiles = { ...getMachineHostKeyFiles('/nowhere'), shared: [] };
-    const options = { clock: createSystemClock(), random: createSystemRandom(), keyFiles: [], hostKeyFiles };
+    const options = {
+      clock: createSystemClock(),
+      random: createSystemRandom(),
+      keyFiles: [],
+      hostKeyFiles,
+      connectTimeoutMs: generousTimeoutMs,
+    };
     return createMachineSshShell(options, { 'machines.network.ssh': { user: 'admin', password: known } });
   };
   const login = { password: 'machines.network.ssh', hostKey: getDeviceHostKeyFingerprint() };

@@ -4,6 +4,7 @@ import { createMachineSshShell } from '../../../src/adapters/ssh/ssh-shell.ts';
 import { getMachineHostKeyFiles } from '../../../src/adapters/ssh/machine-keys.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
 import { ShellError, type Host } from '../../../src/ports/shell.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 import { Sshd, withoutSshd } from './sshd.ts';
 
 describe('a guest that uses ssh', { skip: withoutSshd }, () => {
@@ -26,9 +27,10 @@ describe('a guest that uses ssh', { skip: withoutSshd }, () => {
       port: sshd.port,
       keyFiles: [sshd.path('user')],
       hostKeyFiles,
+      connectTimeoutMs: generousTimeoutMs,
     });
   };
-  const command = { argv: ['echo', 'two  words', '$HOME'], deadlineMs: 20_000, effect: 'reads' } as const;
+  const command = { argv: ['echo', 'two  words', '$HOME'], deadlineMs: generousTimeoutMs, effect: 'reads' } as const;
 
   test('must answer by the user and address that are named for it', async () => {
     const ssh = shell(`127.0.0.1 ${sshd.publicKey('host')}\n`);

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { getSshKeyFingerprint } from '../../../src/adapters/ssh/host-keys.ts';
 import type { SshShell, SshShellOptions } from '../../../src/adapters/ssh/ssh-shell.ts';
-import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
 import type { Argv, ShellCommand, ShellErrorKind } from '../../../src/ports/shell.ts';
-import { descendants, freePort, Sshd, withoutSshd } from './sshd.ts';
+import { generousTimeoutMs, ManualClock, waitUntil } from '../manual-clock.ts';
+import { descendants, freePort, ofProcess, Sshd, withoutSshd } from './sshd.ts';
 
-const clock = createSystemClock();
-const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 20_000, effect: 'reads' });
-const bounded = (deadlineMs: number, ...argv: Argv): ShellCommand => ({ argv, deadlineMs, effect: 'reads' });
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: generousTimeoutMs, effect: 'reads' });
+const connectionId = reads('sh', '-c', 'echo $SSH_CONNECTION');
 
 /** Asserts that the call fails with this kind of error, and returns the error. */
 async function failure(kind: ShellErrorKind, call: Promise<unknown>): Promise<ShellError> {
@@ -24,19 +23,21 @@ async function failure(kind: ShellErrorKind, call: Promise<unknown>): Promise<Sh
   return error;
 }
 
-/** Returns an empty string if the process has just exited. */
-function commandLine(pid: number): string {
-  const file = `/proc/${pid}/cmdline`;
-  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+/** Builds a command that runs until it is released, or the server is removed, and then prints its name. */
+function buildBlockedCommand(server: Sshd, name: string, deadlineMs = generousTimeoutMs) {
+  const marker = server.path(name);
+  const script = server.write(`${name}.sh`, `: >${marker}; while [ -e ${marker} ]; do sleep 0.1; done; echo ${name}`);
+  return {
+    command: { ...reads('sh', script), deadlineMs },
+    started: () => waitUntil(() => existsSync(marker)),
+    release: () => rmSync(marker),
+  };
 }
 
-/** Polls for a condition in another process, for which there is no promise to await. */
-async function until(what: () => boolean): Promise<void> {
-  const end = clock.elapsed() + 10_000;
-  while (!what()) {
-    assert.ok(clock.elapsed() < end, `never came true: ${what.toString()}`);
-    await clock.sleep(10);
-  }
+/** Waits until a command has written its process id into this file of the server, and returns it. */
+async function waitForPid(server: Sshd, name: string): Promise<number> {
+  await waitUntil(() => existsSync(server.path(name)) && server.read(name).endsWith('\n'));
+  return Number(server.read(name));
 }
 
 describe('over ssh', { skip: withoutSshd }, () => {
@@ -113,18 +114,26 @@ describe('over ssh', { skip: withoutSshd }, () => {
       assert.match((await failure('no-answer', shell().run(sshd.host, reads('sh', '-c', 'kill -KILL $$')))).message, /SIGKILL/);
     });
     test('gives no result after a timeout and reconnects for the next command', async () => {
-      const one = shell();
-      const before = (await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout;
-      const late = await failure('no-answer', one.run(sshd.host, bounded(200, 'sleep', '5')));
-      assert.match(late.message, /^pve2: the command timed out \(while running `sleep 5`\)$/);
-      assert.notEqual((await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout, before);
+      const clock = new ManualClock();
+      const one = shell({ clock });
+      const first = (await one.run(sshd.host, connectionId)).stdout;
+      const blocked = buildBlockedCommand(sshd, 'late');
+      const late = failure('no-answer', one.run(sshd.host, blocked.command));
+      await blocked.started();
+      clock.advance(generousTimeoutMs);
+      assert.match((await late).message, /^pve2: the command timed out \(while running `sh \S+late\.sh`\)$/);
+      assert.notEqual((await one.run(sshd.host, connectionId)).stdout, first);
     });
     test('a timeout does not affect other commands on the connection', async () => {
-      const one = shell();
-      await one.run(sshd.host, reads('true'));
-      const slow = one.run(sshd.host, reads('sh', '-c', 'sleep 0.6; echo whole'));
-      await failure('no-answer', one.run(sshd.host, bounded(200, 'sleep', '5')));
-      assert.equal((await slow).stdout, 'whole\n');
+      const clock = new ManualClock();
+      const one = shell({ clock });
+      const [patient, impatient] = [buildBlockedCommand(sshd, 'patient', 600_000), buildBlockedCommand(sshd, 'impatient', 300_000)];
+      const [slow, late] = [one.run(sshd.host, patient.command), failure('no-answer', one.run(sshd.host, impatient.command))];
+      await Promise.all([patient.started(), impatient.started()]);
+      clock.advance(300_000);
+      await late;
+      patient.release();
+      assert.equal((await slow).stdout, 'patient\n');
     });
   });
 
@@ -182,31 +191,35 @@ describe('over ssh', { skip: withoutSshd }, () => {
       assert.equal(answers[2]?.stdout, 'ü€𝄞\n');
     });
     test('gives each command its own deadline and names the one that was late', async () => {
-      const one = shell();
-      await one.run(sshd.host, reads('true'));
-      const fine = await one.runAll(
-        sshd.host,
-        // Together the commands exceed one timeout, but each stays far below it even on a busy machine.
-        [...Array(4)].map(() => bounded(8_000, 'sleep', '2.5')),
-      );
-      assert.equal(fine.length, 4);
-      const late = await failure('no-answer', shell().runAll(sshd.host, [reads('true'), bounded(200, 'sleep', '5'), reads('true')]));
-      assert.deepEqual(late.argv, ['sleep', '5']);
+      const clock = new ManualClock();
+      const steps = ['first', 'second', 'third', 'fourth'].map((name) => buildBlockedCommand(sshd, name, 300_000));
+      const commands = steps.map(({ command }) => command);
+      const late = failure('no-answer', shell({ clock }).runAll(sshd.host, commands));
+      for (const [index, step] of steps.slice(0, 2).entries()) {
+        await step.started();
+        clock.advance(299_999);
+        step.release();
+        await Promise.race([late, waitUntil(() => clock.startedTimers === index + 2)]);
+      }
+      clock.advance(300_000);
+      assert.deepEqual((await late).argv, ['sh', sshd.path('third.sh')]);
     });
     test('cleans up even when the caller does not wait for it to finish', async () => {
-      const one = shell();
-      const pids = ['alone', 'batch'].map((name) => sshd.path(name));
-      const [alone, batch] = pids.map((file) => bounded(3_000, 'sh', '-c', `echo $$ >${file}; exec sleep 50`));
-      assert.ok(alone !== undefined && batch !== undefined);
-      await one.run(sshd.host, reads('true'));
-      await failure('no-answer', one.run(sshd.host, alone));
-      await failure('no-answer', one.runAll(sshd.host, [reads('true'), batch, reads('true')]));
-      for (const file of pids) await until(() => commandLine(Number(readFileSync(file, 'utf8'))) === '');
+      const clock = new ManualClock();
+      const one = shell({ clock });
+      // The host measures this deadline in real time.
+      const sleeper = (name: string) => ({ ...reads('sh', '-c', `echo $$ >${sshd.path(name)}; exec sleep 300`), deadlineMs: 5_000 });
+      const calls = [one.run(sshd.host, sleeper('alone')), one.runAll(sshd.host, [reads('true'), sleeper('batch'), reads('true')])];
+      const failures = Promise.all(calls.map((call) => failure('no-answer', call)));
+      const pids = await Promise.all([waitForPid(sshd, 'alone'), waitForPid(sshd, 'batch')]);
+      await waitUntil(() => clock.startedTimers >= 3);
+      clock.advance(5_000);
+      await failures;
+      await waitUntil(() => pids.every((pid) => ofProcess(pid, 'cmdline') === ''));
     });
     test('stops a command with endless output without filling the host or affecting the others', async () => {
-      const free = (): number => Number(/^MemAvailable: +(\d+)/m.exec(readFileSync('/proc/meminfo', 'utf8'))?.[1]);
-      const before = free();
-      const answers = await shell().runAll(sshd.host, [reads('echo', 'one'), reads('yes'), reads('echo', 'three')]);
+      const endless = reads('sh', '-c', `echo $$ $(readlink /proc/$$/fd/1) >${sshd.path('endless')}; exec yes`);
+      const answers = await shell().runAll(sshd.host, [reads('echo', 'one'), endless, reads('echo', 'three')]);
       assert.deepEqual(
         answers.map(({ stdout, failure: why }) => [stdout, why]),
         [
@@ -215,7 +228,9 @@ describe('over ssh', { skip: withoutSshd }, () => {
           ['three\n', undefined],
         ],
       );
-      assert.ok(before - free() < 300_000, `${before - free()} kB`);
+      const [pid, output = ''] = sshd.read('endless').split(' ');
+      assert.match(output, /^(pipe|socket):/);
+      await waitUntil(() => ofProcess(Number(pid), 'cmdline') === '');
     });
     test('a command that changes something is refused', async () => {
       await assert.rejects(shell().runAll(sshd.host, [{ argv: ['reboot'], deadlineMs: 1, effect: 'changes' }]), TypeError);
@@ -318,25 +333,25 @@ describe('over ssh', { skip: withoutSshd }, () => {
       assert.match(refused.message, /^cannot reach pve2: SSH connection to 127\.0\.0\.1:\d+ refused$/);
     });
     test('a name that does not resolve is unreachable', async () => {
-      await failure('unreachable', shell().run({ name: 'pve2', address: 'no-such-host.invalid', own: false }, reads('true')));
+      // No DNS query can hold such a long label, so the test does not wait for a name server.
+      const host = { name: 'pve2', address: `${'x'.repeat(64)}.invalid`, own: false };
+      assert.match((await failure('unreachable', shell().run(host, reads('true')))).message, /the host name cannot be resolved/);
     });
     test('fails every command on a dropped connection, and the next command works', async () => {
       const one = shell();
-      await one.run(sshd.host, reads('true'));
-      const marker = sshd.path('started');
-      const calls = [1, 2].map((n) => one.run(sshd.host, reads('sh', '-c', `echo x >> ${marker}${n}; sleep 5`)));
-      const failures = calls.map((call) => failure('no-answer', call));
-      await until(() => existsSync(`${marker}1`) && existsSync(`${marker}2`));
-      const server = sshd.connections().filter((pid) => descendants(pid).some((child) => commandLine(child).includes(marker)));
+      const blocked = ['dropped1', 'dropped2'].map((name) => buildBlockedCommand(sshd, name));
+      const failures = blocked.map(({ command }) => failure('no-answer', one.run(sshd.host, command)));
+      await Promise.all(blocked.map(({ started }) => started()));
+      const server = sshd.connections().filter((pid) => descendants(pid).some((child) => ofProcess(child, 'cmdline').includes('dropped1')));
       sshd.signal('SIGKILL', server);
       await Promise.all(failures);
       assert.equal((await one.run(sshd.host, reads('echo', 'again'))).stdout, 'again\n');
     });
     test('gives no result for an interrupted batch', async () => {
       const own = await start();
-      const one = own.shell();
-      const call = failure('no-answer', one.runAll(own.host, [reads('true'), reads('touch', own.path('begun')), reads('sleep', '5')]));
-      await until(() => existsSync(own.path('begun')));
+      const blocked = buildBlockedCommand(own, 'interrupted');
+      const call = failure('no-answer', own.shell().runAll(own.host, [reads('true'), blocked.command]));
+      await blocked.started();
       own.signal('SIGKILL', own.connections());
       await call;
     });
@@ -349,33 +364,50 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
     test('a hung sshd hits the deadline of the command on a kept connection, and the connect timeout on a new one', async () => {
       const own = await start();
-      const one = own.shell({ connectTimeoutMs: 1_500 });
+      const clock = new ManualClock();
+      const one = own.shell({ clock });
+      const runIntoDeadline = async (kind: ShellErrorKind): Promise<string> => {
+        const { startedTimers } = clock;
+        const call = failure(kind, one.run(own.host, reads('true')));
+        await waitUntil(() => clock.startedTimers > startedTimers);
+        clock.advance(generousTimeoutMs);
+        return (await call).message;
+      };
       await one.run(own.host, reads('true'));
       own.signal('SIGSTOP');
-      assert.match((await failure('no-answer', one.run(own.host, bounded(300, 'true')))).message, /the command timed out/);
+      assert.match(await runIntoDeadline('no-answer'), /the command timed out/);
+      assert.match(await runIntoDeadline('unreachable'), /the SSH connection timed out/);
       assert.match(
-        (await failure('unreachable', one.run(own.host, reads('true')))).message,
-        /SSH connection to 127\.0\.0\.1:\d+ timed out after \d/,
-      );
-      assert.match(
-        (await failure('unreachable', own.shell({ connectTimeoutMs: 60_000 }).run(own.host, bounded(300, 'true')))).message,
-        /the SSH connection timed out/,
+        (await failure('unreachable', own.shell({ connectTimeoutMs: 1_000 }).run(own.host, reads('true')))).message,
+        /SSH connection to 127\.0\.0\.1:\d+ timed out after 1 s/,
       );
       own.signal('SIGCONT');
       assert.equal((await one.run(own.host, reads('true'))).exitCode, 0);
     });
-    test('unanswered keepalives end a connection before a long deadline does', async () => {
+    test('connects again after a failed attempt', async () => {
+      const ports = [await freePort(), sshd.port];
+      const one = shell({ getNodePort: () => ports.shift() ?? 0 });
+      await failure('unreachable', one.run(sshd.host, reads('true')));
+      assert.equal((await one.run(sshd.host, reads('true'))).exitCode, 0);
+    });
+    test('unanswered keepalives end a connection before a long deadline does', async (context) => {
       const own = await start();
-      const one = own.shell({ keepaliveMs: 300, keepaliveCount: 2 });
-      const call = failure('no-answer', one.run(own.host, reads('sh', '-c', `touch ${own.path('begun')}; sleep 20`)));
-      await until(() => existsSync(own.path('begun')));
+      // Keepalives begin only once the server is stopped, because a busy one would miss them too.
+      let isStopped = false;
+      const realSetInterval = setInterval;
+      context.mock.method(globalThis, 'setInterval', (send: () => void, ms: number) => realSetInterval(() => isStopped && send(), ms));
+      const blocked = buildBlockedCommand(own, 'unanswered');
+      const call = failure('no-answer', own.shell({ keepaliveMs: 50, keepaliveCount: 2 }).run(own.host, blocked.command));
+      await blocked.started();
       own.signal('SIGSTOP');
+      isStopped = true;
       assert.match((await call).message, /Keepalive timeout/);
     });
     test('aborts running commands on disconnect and reconnects for the next one', async () => {
       const one = shell();
-      const call = failure('no-answer', one.run(sshd.host, reads('sh', '-c', `touch ${sshd.path('begun')}; sleep 5`)));
-      await until(() => existsSync(sshd.path('begun')));
+      const blocked = buildBlockedCommand(sshd, 'aborted');
+      const call = failure('no-answer', one.run(sshd.host, blocked.command));
+      await blocked.started();
       await one.disconnect(sshd.host);
       assert.match((await call).message, /proxroll closed the connection/);
       assert.equal((await one.run(sshd.host, reads('true'))).exitCode, 0);

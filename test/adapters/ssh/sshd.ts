@@ -8,6 +8,7 @@ import type { HostKeyFiles } from '../../../src/adapters/ssh/host-keys.ts';
 import { type SshShell, type SshShellOptions, createSshShell } from '../../../src/adapters/ssh/ssh-shell.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
 import type { Host } from '../../../src/ports/shell.ts';
+import { generousTimeoutMs } from '../manual-clock.ts';
 
 const SSHD = '/usr/sbin/sshd';
 
@@ -124,6 +125,7 @@ export class Sshd {
       keyFiles: [this.path('user')],
       hostKeyFiles: this.knownFrom('known_hosts'),
       port: this.port,
+      connectTimeoutMs: generousTimeoutMs,
       ...options,
     });
     this.#shells.push(made);
