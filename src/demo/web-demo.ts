@@ -25,7 +25,8 @@ export interface WebDemo {
   readonly stop: () => Promise<void>;
 }
 
-const tickMs = 50;
+/** The real time between two steps of the simulation. */
+export const tickMs = 50;
 /** The speed that is used for a requested speed of 0, which means "as fast as possible". It is faster than a computer can simulate. */
 const maxSpeed = 2000;
 /** The minimum simulation speed while a button press is being handled, because its action can take a minute of simulated time. */
