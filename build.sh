@@ -4,6 +4,7 @@
 #   ./build.sh              build proxroll_<version>_all.deb
 #   ./build.sh repository   add the package to a signed apt repository; takes the ADDRESS of the web server that will serve it
 #   ./build.sh demo         watch a complete rolling run on the built-in simulated cluster
+#   ./build.sh test quick   types, lint, the fast tests and all golden logs, in a few minutes; more test files or folders may follow
 #   ./build.sh test         types, lint, unit and simulated tests, package, lab: what a change must pass
 #   ./build.sh test all     the same with more seeds and fault points, and every lab proof: what a release must pass
 #   ./build.sh lab          only the lab: booted hosts with real apt, ssh, systemd and reboots (needs root)
@@ -67,6 +68,7 @@ install_packages() {
 
 node_programs=(node=nodejs npm=npm)
 package_programs=("${node_programs[@]}" dpkg-buildpackage=dpkg-dev dh=debhelper)
+quick_programs=("${node_programs[@]}" openssl=openssl jq=jq curl=curl)
 # The tests use chromium for the report, tmux for the live view and zsh for its completion script.
 test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh
   openssl=openssl jq=jq curl=curl visudo=sudo sshd=openssh-server promtool=prometheus prometheus-node-exporter=prometheus-node-exporter)
@@ -146,10 +148,11 @@ check_style() {
 }
 
 # $1 selects which part of the longest randomized tests to run (see test/test-sampling.ts), and $2 is the timeout in seconds.
+# Further arguments select the test files.
 unit_tests() {
   local begin=$SECONDS status=0
   # The timeout reports a hanging test before it uses up the time of the whole job.
-  PROXROLL_TEST_PART=$1 timeout --kill-after=1m "$2" node test/all.mjs &
+  PROXROLL_TEST_PART=$1 timeout --kill-after=1m "$2" node test/all.mjs "${@:3}" &
   # timeout has its own process group, so a signal to this phase does not reach it.
   trap 'kill "$!"' TERM
   wait "$!" || status=$?
@@ -198,7 +201,7 @@ run_timed() {
 }
 
 # Counts the lines of single tests, because the test runner prints its totals only at the end.
-count_test_lines() { grep -acE "^ *$1 " "$logs/tests.log" || true; }
+count_test_lines() { grep -aE "^ *$1 " "$logs/tests.log" | grep -acv ' end of test/' || true; }
 
 # Prints one line about the phases that are running. Their result files are still empty.
 print_progress() {
@@ -272,11 +275,9 @@ print_failed_tests() {
   find "$logs" -name lab.log -exec sed -nE 's/^  FAILED  /  failed: /p' {} + | cut -b -810
 }
 
-test_everything() {
-  local seed
-  if [[ $1 == all ]]; then seed=$(release_seed); else seed=$(tree_seed); fi
-  local seeds=30 part=$((seed % 3 + 1))/3 sweep=(1 4) proofs=prove tests_timeout=${PROXROLL_TEST_TIMEOUT:-3600}
-  if [[ $1 == all ]]; then seeds=400 part=1/1 sweep=(5 1) proofs=prove-all tests_timeout=${PROXROLL_TEST_TIMEOUT:-7200}; fi
+# Sets `tests_timeout`, for which $1 is the default, and starts to report progress.
+begin_testing() {
+  tests_timeout=${PROXROLL_TEST_TIMEOUT:-$1}
   if [[ ! $tests_timeout =~ ^[1-9][0-9]{0,6}$ ]]; then
     print_line "PROXROLL_TEST_TIMEOUT must be a number of seconds, not $tests_timeout" >&2
     exit 2
@@ -284,6 +285,26 @@ test_everything() {
   rm -f "$logs"/*.{log,result}
   print_line "the output of each phase is in $logs"
   start_in_background progress report_progress
+}
+
+# The arguments are test files or folders that run in addition.
+test_quick() {
+  begin_testing 1800
+  start_phase lint check_style
+  start_phase types check_types
+  start_phase tests unit_tests "$(($(tree_seed) % 3 + 1))/3" "$tests_timeout" --quick "$@"
+  wait_for_phase lint
+  wait_for_phase types
+  wait_for_phase tests
+  end_testing
+}
+
+test_everything() {
+  local seed
+  if [[ $1 == all ]]; then seed=$(release_seed); else seed=$(tree_seed); fi
+  local seeds=30 part=$((seed % 3 + 1))/3 sweep=(1 4) proofs=prove default_timeout=3600
+  if [[ $1 == all ]]; then seeds=400 part=1/1 sweep=(5 1) proofs=prove-all default_timeout=7200; fi
+  begin_testing "$default_timeout"
   start_phase lint check_style
   phase package check_package
   if ((EUID != 0)); then
@@ -311,6 +332,11 @@ test_everything() {
     tail -n +1 -f --pid="${background_pids[lab]}" "$logs/lab.log"
     wait_for_phase lab
   fi
+  end_testing
+}
+
+# Prints the result of each phase and the totals, and fails if a phase did.
+end_testing() {
   stop_background_phases
   local passed failed
   passed=$(sum_test_counts pass)
@@ -322,7 +348,7 @@ test_everything() {
   print_line ''
   printf '  %s\n' "${results[@]}"
   print_line ''
-  [[ ! -f $deb ]] || print_line "$deb: $(stat -c %s "$deb") bytes"
+  [[ ! -f $logs/package.result || ! -f $deb ]] || print_line "$deb: $(stat -c %s "$deb") bytes"
   print_failed_tests
   if grep -q timeout "$logs/tests.result"; then
     print_line "the tests ended by their timeout of $(format_duration "$tests_timeout"), after $(count_test_lines ✔) had passed; the totals are incomplete"
@@ -331,7 +357,11 @@ test_everything() {
   ((${#failed_phases[@]} == 0))
 }
 
-usage() { sed -n '2,11s/^# \{0,1\}//p' build.sh; }
+usage() { sed -n '2,12s/^# \{0,1\}//p' build.sh; }
+exit_with_usage() {
+  usage >&2
+  exit 2
+}
 
 # test/build-script.test.ts loads the functions without running a command.
 [[ ${BASH_SOURCE[0]} == "$0" ]] || return 0
@@ -357,9 +387,16 @@ case ${1:-package} in
     exec node dist/proxroll.mjs demo "$@"
     ;;
   test)
-    if ((EUID == 0)); then require_programs "${test_programs[@]}" "${lab_programs[@]}"; else require_programs "${test_programs[@]}"; fi
-    install_dependencies
-    test_everything "${2:-}"
+    if [[ ${2:-} == quick ]]; then
+      require_programs "${quick_programs[@]}"
+      install_dependencies
+      test_quick "${@:3}"
+    else
+      [[ ${*:2} == '' || ${*:2} == all ]] || exit_with_usage
+      if ((EUID == 0)); then require_programs "${test_programs[@]}" "${lab_programs[@]}"; else require_programs "${test_programs[@]}"; fi
+      install_dependencies
+      test_everything "${2:-}"
+    fi
     ;;
   lab)
     if ((EUID != 0)); then
@@ -373,8 +410,5 @@ case ${1:-package} in
     lab prove-all
     ;;
   help | -h | --help) usage ;;
-  *)
-    usage >&2
-    exit 2
-    ;;
+  *) exit_with_usage ;;
 esac

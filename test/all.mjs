@@ -1,41 +1,56 @@
-// `npm test` runs all test files, many of them per process. With one process per file, proxroll and the simulator would be loaded hundreds
+// `npm test` runs the test files, many of them per process. With one process per file, proxroll and the simulator would be loaded hundreds
 // of times and run unoptimized, which costs half a second per file.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { fileURLToPath } from 'node:url';
+import { join, relative, resolve } from 'node:path';
+import './plain.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
-const outputFolder = `${root}build/tests/`;
-const cores = availableParallelism();
+// TypeScript can be imported only after plain.mjs has run.
+const { groupsFolder, listTestPaths, readDurations, root } = await import('./runner/durations.ts');
+const { balanceGroups, isInQuickTier, isWithinPath } = await import('./runner/selection.ts');
+const { parseToolArgs, runIfEntryPoint, ToolUsageError } = await import('./tool-cli.ts');
 
-const files = readdirSync(`${root}test`, { recursive: true })
-  .filter((name) => name.endsWith('.test.ts'))
-  .sort();
-// Each group loads proxroll again, but with only one group per core, the slowest group would run alone for a long time at the end.
-const groups = Array.from({ length: 2 * cores }, (_, group) => files.filter((_file, at) => at % (2 * cores) === group));
+const usage = `usage: npm test -- [--quick] [PATH...]
+  --quick   the fast files and the golden logs
+  PATH      the files in this folder, or this file; with --quick, they run in addition
+`;
 
-rmSync(outputFolder, { recursive: true, force: true });
-mkdirSync(outputFolder, { recursive: true });
-const programs = groups.map((names, at) => {
-  const program = `${outputFolder}${at + 1}.test.mjs`;
-  writeFileSync(program, buildTestProgram(names));
-  return program;
-});
-const { status, error } = spawnSync(
-  process.execPath,
-  ['--import', './test/plain.mjs', '--test', '--test-reporter=spec', `--test-concurrency=${cores}`, ...programs],
-  { cwd: root, stdio: 'inherit' },
-);
-if (error !== undefined) throw error;
-process.exitCode = status ?? 1;
+await runIfEntryPoint(import.meta.url, runTests);
 
-/** No test runs until all files are imported, because one file's top-level code must not interfere with another file's tests. */
-function buildTestProgram(names) {
-  return `import { test } from 'node:test';
-import '../../test/v8-tuning.ts';
-const read = (async () => {
-${names.map((name) => `  await import('../../test/${name}');\n`).join('')}})();
-test('${names.length} files with tests must be readable', () => read);
+function runTests(args) {
+  const cores = availableParallelism();
+  const groups = balanceGroups(selectFiles(args), cores);
+  rmSync(groupsFolder, { recursive: true, force: true });
+  mkdirSync(groupsFolder, { recursive: true });
+  const programs = groups.map((paths, at) => {
+    const program = join(groupsFolder, `${at + 1}.test.mjs`);
+    writeFileSync(program, buildTestProgram(paths, `${at + 1}/${groups.length}`, `${program}.json`));
+    return program;
+  });
+  const { status, error } = spawnSync(
+    process.execPath,
+    ['--import', './test/plain.mjs', '--test', '--test-reporter=spec', `--test-concurrency=${cores}`, ...programs],
+    { cwd: root, stdio: 'inherit' },
+  );
+  if (error !== undefined) throw error;
+  return status ?? 1;
+}
+
+function selectFiles(args) {
+  const { values, positionals } = parseToolArgs(args, { options: { quick: { type: 'boolean' } }, allowPositionals: true }, usage);
+  const durations = readDurations();
+  const files = listTestPaths().map((path) => ({ path, source: readFileSync(join(root, path), 'utf8'), seconds: durations[path] }));
+  if (!values.quick && positionals.length === 0) return files;
+  const filters = positionals.map((path) => relative(root, resolve(root, path)));
+  const unmatched = positionals.filter((_path, at) => !files.some((file) => isWithinPath(file, filters[at])));
+  if (unmatched.length > 0) throw new ToolUsageError(`there is no test file at ${unmatched.join(', ')}\n${usage}`);
+  return files.filter((file) => (values.quick && isInQuickTier(file)) || filters.some((filter) => isWithinPath(file, filter)));
+}
+
+function buildTestProgram(paths, share, durationsFile) {
+  return `import { runTestGroup } from '../../test/runner/group.ts';
+process.env.PROXROLL_GOLDEN_SHARE = '${share}';
+runTestGroup(${JSON.stringify(paths, undefined, 2)}, ${JSON.stringify(durationsFile)});
 `;
 }

@@ -1,0 +1,51 @@
+/** `npm run durations` stores how long each file took in the last run of the tests. Files that did not run keep their duration. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseToolArgs, runIfEntryPoint, ToolUsageError } from '../tool-cli.ts';
+
+export type SecondsByPath = Readonly<Record<string, number>>;
+
+export const root = fileURLToPath(new URL('../..', import.meta.url));
+/** Holds the programs of the last run, and the durations that each measured. */
+export const groupsFolder = join(root, 'build/tests');
+const recordedFile = join(root, 'test/runner/durations.json');
+
+export function listTestPaths(): readonly string[] {
+  return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.test.ts'))
+    .map((name) => `test/${name}`)
+    .sort();
+}
+
+export function readDurations(file = recordedFile): SecondsByPath {
+  return JSON.parse(readFileSync(file, 'utf8')) as SecondsByPath;
+}
+
+/**
+ * @param paths The test files that exist. Others are dropped.
+ * @param groups What each process measured. The shares of a file that ran in several are added up.
+ */
+export function mergeDurations(paths: readonly string[], recorded: SecondsByPath, groups: readonly SecondsByPath[]): SecondsByPath {
+  return Object.fromEntries(
+    paths.flatMap((path) => {
+      const shares = groups.flatMap((group) => group[path] ?? []);
+      const seconds = shares.length === 0 ? recorded[path] : shares.reduce((sum, share) => sum + share);
+      return seconds === undefined ? [] : [[path, Math.round(seconds * 10) / 10]];
+    }),
+  );
+}
+
+async function saveDurations(args: readonly string[]): Promise<0> {
+  parseToolArgs(args, {}, 'usage: npm run durations\n');
+  const programs = existsSync(groupsFolder) ? readdirSync(groupsFolder).filter((name) => name.endsWith('.mjs')) : [];
+  const files = programs.map((name) => join(groupsFolder, `${name}.json`));
+  if (files.length === 0 || !files.every((file) => existsSync(file)))
+    throw new ToolUsageError('no finished run of the tests was found; run `./build.sh test` or `npm test` first\n');
+  const groups = files.map((file) => readDurations(file));
+  writeFileSync(recordedFile, `${JSON.stringify(mergeDurations(listTestPaths(), readDurations(), groups), undefined, 2)}\n`);
+  console.log(`stored the durations of ${new Set(groups.flatMap(Object.keys)).size} files in test/runner/durations.json`);
+  return 0;
+}
+
+await runIfEntryPoint(import.meta.url, saveDurations);

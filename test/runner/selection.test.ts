@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { mergeDurations } from './durations.ts';
+import { balanceGroups, isInQuickTier, isWithinPath, type TestFile } from './selection.ts';
+
+const file = (path: string, seconds?: number, source = ''): TestFile => ({ path, seconds, source });
+
+test('the quick tier has the fast files, the new files and the golden logs', () => {
+  const files = [file('fast', 0.3), file('slow', 12), file('new'), file('test/golden.test.ts', 150)];
+  assert.deepEqual(files.map(isInQuickTier), [true, false, true, true]);
+});
+
+// The sources are in pieces, because this file would otherwise leave the quick tier itself.
+for (const [what, ...pieces] of [
+  ['starts a browser', 'await launch', 'Browser()'],
+  ['starts an sshd', 'await Sshd', '.start()'],
+  ['names the site with 16 nodes', "readSite('ceph", "-cluster')"],
+  ['uses all sites', 'for (const name of site', 'Names)'],
+])
+  test(`the quick tier leaves out a file that ${what}, even if it is new or fast`, () => {
+    assert.deepEqual([file('new', undefined, pieces.join('')), file('fast', 0.1, pieces.join(''))].map(isInQuickTier), [false, false]);
+  });
+
+test('the quick tier has a file that uses only the small sites', () => {
+  assert.equal(isInQuickTier(file('new', undefined, 'for (const name of smallSiteNames)')), true);
+});
+
+test('a filter selects a file or a whole folder', () => {
+  const filters = ['test/web/login.test.ts', 'test/web', 'test', 'test/we', 'test/web/login'];
+  assert.deepEqual(
+    filters.map((filter) => isWithinPath(file('test/web/login.test.ts'), filter)),
+    [true, true, true, false, false],
+  );
+});
+
+test('balances the groups by duration, and gives each a share of the golden logs', () => {
+  const files = [file('a', 10), file('b', 20), file('c', 30), file('d', 61), file('e'), file('test/golden.test.ts', 150)];
+  assert.deepEqual(balanceGroups(files, 2), [
+    ['test/golden.test.ts', 'd'],
+    ['test/golden.test.ts', 'a', 'b', 'c', 'e'],
+  ]);
+});
+
+test('makes more groups than cores for a long run, and no empty group for a short one', () => {
+  assert.deepEqual(balanceGroups([file('a', 500), file('b', 400), file('c', 300), file('d', 200)], 2), [['a'], ['b'], ['c'], ['d']]);
+  assert.deepEqual(balanceGroups([file('a', 0)], 8), [['a']]);
+});
+
+test('stores the measured durations, keeps those of files that did not run, and drops those of deleted files', () => {
+  const recorded = { measured: 9, skipped: 4.2, deleted: 1, shared: 1 };
+  const groups = [{ measured: 1.26, shared: 70 }, { shared: 80.01 }];
+  assert.deepEqual(mergeDurations(['measured', 'new', 'shared', 'skipped'], recorded, groups), {
+    measured: 1.3,
+    shared: 150,
+    skipped: 4.2,
+  });
+});

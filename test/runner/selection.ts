@@ -1,0 +1,52 @@
+/** Decides which test files run, and in which process. */
+
+export interface TestFile {
+  /** The path from the root of the repository. */
+  readonly path: string;
+  readonly source: string;
+  /** The recorded duration. A new file has none. */
+  readonly seconds: number | undefined;
+}
+
+/** Every process runs a share of this file's tests, because they take too long for one. It is always in the quick tier. */
+export const goldenLogsPath = 'test/golden.test.ts';
+
+/** The quick tier leaves out the files that are recorded with a longer duration. */
+const maxQuickSeconds = 2;
+
+const assumedSeconds = 0.5;
+
+/** Each process loads proxroll again. But its results appear only when the processes before it have ended, so none should run for long. */
+const maxGroupSeconds = 600;
+
+/** Matches the source of a test file that starts a browser or an sshd, or uses the site with 16 nodes. */
+const heavyFixturePattern = /\blaunchBrowser\(|\bSshd\.start\(|\bsiteNames\b|['"]ceph-cluster['"]/;
+
+export function isInQuickTier({ path, source, seconds = assumedSeconds }: TestFile): boolean {
+  return path === goldenLogsPath || (seconds <= maxQuickSeconds && !heavyFixturePattern.test(source));
+}
+
+/** Returns true if `filter` is the file's path or one of its folders. */
+export function isWithinPath({ path }: TestFile, filter: string): boolean {
+  return path === filter || path.startsWith(`${filter}/`);
+}
+
+/**
+ * Deals the files into groups of similar duration, the longest file first.
+ *
+ * @returns the paths for each process. The golden logs come first, so that the time to load and optimize proxroll is not recorded for
+ * a short file.
+ */
+export function balanceGroups(files: readonly TestFile[], cores: number): readonly (readonly string[])[] {
+  const getSeconds = ({ seconds }: TestFile): number => Math.max(seconds ?? assumedSeconds, 0.01);
+  const totalSeconds = files.reduce((sum, file) => sum + getSeconds(file), 0);
+  const length = cores * Math.ceil(totalSeconds / (cores * maxGroupSeconds));
+  const groups = Array.from({ length }, () => ({ seconds: 0, paths: [] as string[] }));
+  const shared = files.filter(({ path }) => path === goldenLogsPath);
+  for (const file of files.filter((other) => !shared.includes(other)).sort((a, b) => getSeconds(b) - getSeconds(a))) {
+    const shortest = groups.reduce((best, group) => (group.seconds < best.seconds ? group : best));
+    shortest.seconds += getSeconds(file);
+    shortest.paths.push(file.path);
+  }
+  return groups.map(({ paths }) => [...shared.map(({ path }) => path), ...paths.sort()]).filter((paths) => paths.length > 0);
+}
