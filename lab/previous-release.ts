@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-export const previousRelease = { version: '0.4.0', commit: '9107eab388163393c03062b3106ea42bf2faf5be' };
+export const previousRelease = { version: '0.5.0', commit: 'c95995dbedf48fb5355eecac585f83624ce4f2bd' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
