@@ -1,27 +1,20 @@
-/** Follows a task of `docs/tasks.md` on a simulated cluster, block by block, as its reader would. */
+/** Follows a task of `docs/tasks.md` on a reference site, block by block, as its reader would. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readRepositoryFile } from '../../docs/existing-files.ts';
 import type { ShellCommand } from '../../src/ports/shell.ts';
 import { createSimShell } from '../../sim/runtime/shell.ts';
-import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { World } from '../../sim/world/world.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
+import type { Site } from '../sites/sites.ts';
 import type { Block } from './task-blocks.ts';
 
 interface CommandOutcome {
   readonly exit: number;
   /** Everything that the command printed, with single spaces in place of line breaks. */
   readonly text: string;
-}
-
-export interface ClusterSetup {
-  /** The keys of a scenario that change the preset `three-nodes`. */
-  readonly world: string;
-  /** The configuration that the reader has before the task. */
-  readonly config?: string;
 }
 
 /** A stand-in for a program other than proxroll. It gets the groups of its pattern, and returns what the program prints. */
@@ -33,26 +26,25 @@ export class TaskReader {
   /** The files that the commands have written on the node that runs proxroll. */
   readonly files = new Map<string, { text: string; mode: number }>();
   isTimerOn = false;
-  readonly #setup: ClusterSetup;
+  readonly #site: Site;
   readonly #blocks: readonly Block[];
   readonly #followed: Set<Block>;
   #config: string;
   #program: SimulatedProgram | undefined;
 
   /** @param followed Collects the blocks that any reader of this task has followed. */
-  constructor(setup: ClusterSetup, blocks: readonly Block[], followed: Set<Block>) {
-    this.#setup = setup;
+  constructor(site: Site, blocks: readonly Block[], followed: Set<Block>) {
+    this.#site = site;
     this.#blocks = blocks;
     this.#followed = followed;
-    this.#config = `${setup.config ?? ''}\n`;
+    this.#config = site.config;
   }
 
   /** The cluster is created on first use, because its secrets are read only then. */
   async open(): Promise<SimulatedProgram> {
-    const scenario = `intent: It must work\nworld: three-nodes\nexpect: { run: finished }\n${this.#setup.world}`;
     this.#program ??= await SimulatedProgram.make({
-      world: parseScenario(scenario, 'task.yaml').world,
-      ownNode: 'pve1',
+      world: this.#site.world,
+      ownNode: this.#site.ownNode,
       config: this.#config,
       services: { 'https://ntfy.sh': () => ({ status: 200, headers: {}, body: '{}' }) },
       places: {
@@ -77,14 +69,17 @@ export class TaskReader {
   async follow(number: number, exits: readonly number[] = []): Promise<readonly string[]> {
     const block = this.#blocks[number - 1] ?? assert.fail(`the task has no block ${number}`);
     this.#followed.add(block);
-    if (block.kind === 'config') {
-      this.#config += block.text;
-      (await this.open()).config = this.#config;
-      return [await this.type('proxroll config check')];
-    }
+    if (block.kind === 'config') return [await this.appendConfig(block.text)];
     const texts: string[] = [];
     for (const [index, line] of block.lines.entries()) texts.push(await this.type(line, exits[index]));
     return texts;
+  }
+
+  /** Appends lines to the configuration, and returns what `proxroll config check` says. */
+  async appendConfig(text: string): Promise<string> {
+    this.#config += text;
+    (await this.open()).config = this.#config;
+    return this.type('proxroll config check');
   }
 
   /** Follows a group of commands for another node than the page's `pve2`. */
