@@ -1,6 +1,11 @@
 /** Decides the order in which guests leave, stop and start. */
 import type { Config } from '../../../config/sections/top-level.ts';
-import { getStorageDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
+import {
+  getStorageDependencyDepth,
+  guestToMachineIdentity,
+  listRequiredStorages,
+  listStoragesProvidedByMachine,
+} from '../../../gates/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestShares } from '../../../model/cluster/mounts.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -26,9 +31,10 @@ export function isGuestReadyToEvacuate(
   config: Config,
 ): boolean {
   if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
+  const startsBefore = createStartOrder(remaining, cluster);
   return remaining.every((other) => {
     const method = chooseEvacuationMethod(other, cluster, config);
-    return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other, remaining, cluster));
+    return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other));
   });
 }
 
@@ -38,16 +44,21 @@ export function isGuestReadyToEvacuate(
  * @param others The guests that are waiting to start or are starting.
  */
 export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
-  return others.every((other) => !startsBefore(other, guest, others, cluster));
+  const startsBefore = createStartOrder(others, cluster);
+  return others.every((other) => !startsBefore(other, guest));
 }
 
 /**
- * Returns whether `first` must start before `second`. A guest that serves storage starts before the guests that use it, regardless of their
- * `startup` order.
+ * Returns a function that says whether `first` must start before `second`. A guest that serves storage starts before the guests that use
+ * it, regardless of their `startup` order.
  */
-function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], cluster: ClusterState): boolean {
-  const deeperBy = getStorageDependencyDepth(second, all, cluster) - getStorageDependencyDepth(first, all, cluster);
-  return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
+function createStartOrder(all: readonly GuestFacts[], cluster: ClusterState): (first: GuestFacts, second: GuestFacts) => boolean {
+  // Few guests serve storage, and finding them once keeps each comparison independent of the number of guests.
+  const servers = all.filter((guest) => listStoragesProvidedByMachine(guestToMachineIdentity(guest), cluster).length > 0);
+  return (first, second) => {
+    const deeperBy = getStorageDependencyDepth(second, servers, cluster) - getStorageDependencyDepth(first, servers, cluster);
+    return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
+  };
 }
 
 /** Returns whether the guest needs a shared storage that no node can reach, as happens until the storage server has booted. */
