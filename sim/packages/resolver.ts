@@ -27,10 +27,17 @@ export function matchesGlob(glob: string, text: string): boolean {
   return new RegExp(`^${glob.replaceAll(/[.+^]/g, '\\$&').replaceAll('*', '.*')}$`, 'i').test(text);
 }
 
+/** A pin is a regular expression between slashes, or a pattern. apt takes a final star off a pattern, and also tries the rest as a prefix. */
+function matchesVersionPin(pin: string, version: string): boolean {
+  if (pin.startsWith('/')) return new RegExp(pin.slice(1, -1), 'i').test(version);
+  const rest = pin.replace(/\*$/, '');
+  return (rest !== pin && version.toLowerCase().startsWith(rest.toLowerCase())) || matchesGlob(rest, version);
+}
+
 function isPinnedAway({ name, source, to }: SimPendingPackage, pins: readonly SimPin[]): boolean {
   const matches = (word: string) =>
     word.startsWith('src:') ? matchesGlob(word.slice(4), source) : matchesGlob(word, name.replace(/:.*/, ''));
-  return pins.some(({ packages, version }) => matchesGlob(version, to) && packages.some(matches));
+  return pins.some(({ packages, version }) => matchesVersionPin(version, to) && packages.some(matches));
 }
 
 /** Returns the newest version that no pin forbids, if it is an upgrade. Each version of a kernel image is a package of its own. */

@@ -34,7 +34,12 @@ export function formatAptPreferences(pins: readonly WithheldVersion[]): string {
       const signed = getKernelSeriesPackage(name) === name ? [`src:${name.replace('kernel-', 'kernel-signed-')}`] : [];
       // Without `:any`, a pin applies only to the machine's main architecture.
       const names = [name, `src:${name}`, ...signed].map((word) => `${word}:any`);
-      return `Package: ${names.join(' ')}\nPin: version ${version}\nPin-Priority: -1\n\n`;
+      return `Package: ${names.join(' ')}\nPin: version ${formatVersionPin(version)}\nPin-Priority: -1\n\n`;
     })
     .join('');
+}
+
+/** Writes a pattern as a regular expression, because apt drops a final star before it matches the rest as a pattern. */
+function formatVersionPin(version: string): string {
+  return version.includes('*') ? `/^${version.replaceAll(/[.+^]/g, '\\$&').replaceAll(/\*+/g, '.*')}$/` : version;
 }

@@ -1,7 +1,7 @@
 /** Finds out what apt installs if some versions are withheld. */
 import type { PackageSet, WithheldVersion } from '../../model/packages/package-set.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
-import { findEffectivePin, recordWithheldUpdates } from '../../model/packages/withheld.ts';
+import { findEffectivePin, findMatchingPin, recordWithheldUpdates } from '../../model/packages/withheld.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { HostShell } from '../core/command.ts';
 import { runQueryList } from '../core/query.ts';
@@ -28,6 +28,8 @@ export async function simulateWithPins(
   for (let round = 1; ; round++) {
     const [allowed] = await runQueryList(hostShell, [pinnedUpgradeSimulationQuery('dist-upgrade', pins)]);
     if (!allowed.known) return allowed;
+    const ignored = describeIgnoredPin(allowed.value, pins);
+    if (ignored !== undefined) return unknownValue(`${hostShell.host.name}: ${ignored}`);
     const removals = allowed.value.removals.filter((name) => !available.removals.includes(name));
     if (removals.length === 0) return knownValue(recordWithheldUpdates(allowed.value, available, pins));
     const [harmless] = await runQueryList(hostShell, [pinnedUpgradeSimulationQuery('upgrade', pins)]);
@@ -43,4 +45,15 @@ export async function simulateWithPins(
       ...causes.map(({ name, to }) => ({ ...culprit, package: stripArchitecture(name), version: to, indirect: true as const })),
     ];
   }
+}
+
+/** Describes a version that apt has chosen in spite of its pin, if there is one. */
+function describeIgnoredPin({ changes }: PackageSet, pins: readonly WithheldVersion[]): string | undefined {
+  for (const change of changes) {
+    const pin = findMatchingPin(pins, change);
+    if (pin === undefined) continue;
+    const version = `${stripArchitecture(change.name)} ${change.to}`;
+    return `apt would install ${version}, although ${pin.package} ${pin.version} must be left out; to exclude it by its own name: proxroll reject ${version}`;
+  }
+  return undefined;
 }

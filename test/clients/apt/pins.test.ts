@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import { formatAptPreferences } from '../../../src/clients/apt/pins.ts';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { simulateWithPins } from '../../../src/clients/apt/withheld-updates.ts';
@@ -81,6 +82,60 @@ test('nothing is removed for a rejection: what needs or breaks the package waits
       [pin('library', '*')],
     ),
     { installs: ['other=2'], withheld: ['breaks=3', 'library=2', 'needs=2'], removals: [], keptBack: [] },
+  );
+});
+
+test('a pattern with several stars keeps its versions out, and no others', { skip }, async () => {
+  const [old, bad] = ['5:28.5.1-1~debian.13~trixie', '5:29.0.0-1~debian.13~trixie'];
+  const patterns = { a: '5:29.*', b: '*29.0*', c: '*:29.*', d: '5:*~TRIXIE', e: '*29.1*', f: '5:2.*', g: '*0+0*' };
+  const names = Object.keys(patterns);
+  const specs = (...selected: readonly string[]) => selected.map((name) => `p${name}=${bad}`);
+  assert.deepEqual(
+    await simulate(
+      names.map((name) => `p${name} ${old}`),
+      names.map((name) => `p${name} ${bad}`),
+      Object.entries(patterns).map(([name, pattern]) => pin(`p${name}`, pattern)),
+    ),
+    { installs: specs('e', 'f', 'g'), withheld: specs('a', 'b', 'c', 'd'), removals: [], keptBack: [] },
+  );
+});
+
+test('apt leaves out a version if stars replace any parts of it', { skip }, async () => {
+  const part = fc.stringMatching(/^[0-9a-z.+~]{1,3}$/);
+  const samples = fc.sample(fc.array(fc.tuple(part, fc.boolean()), { minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 200 });
+  const packages = samples.map((parts, index) => {
+    const all = [['2:1', index % 2 === 0] as const, ...parts];
+    return {
+      name: `p${index}`,
+      version: all.map(([text]) => text).join(''),
+      pattern: all.map(([text, isStar]) => (isStar ? '*' : text)).join(''),
+    };
+  });
+  const result = await simulate(
+    packages.map(({ name }) => `${name} 1`),
+    packages.map(({ name, version }) => `${name} ${version}`),
+    packages.map(({ name, pattern }) => pin(name, pattern)),
+  );
+  assert.deepEqual(typeof result === 'string' ? result : [result.installs, result.withheld.length], [[], 200]);
+});
+
+test('a simulation that still installs a rejected version is refused', { skip }, async () => {
+  // These headers belong to the rejected series by their name, but apt knows them under another source package.
+  assert.equal(
+    await simulate(
+      ['proxmox-headers-6.14 6.14.11-4'],
+      ['proxmox-headers-6.14 6.14.11-6; Source: other'],
+      [pin('proxmox-kernel-6.14', '6.14.11-6')],
+    ),
+    'pve1: apt would install proxmox-headers-6.14 6.14.11-6, although proxmox-kernel-6.14 6.14.11-6 must be left out; to exclude it by its own name: proxroll reject proxmox-headers-6.14 6.14.11-6',
+  );
+  assert.deepEqual(
+    await simulate(
+      ['proxmox-headers-6.14 6.14.11-4'],
+      ['proxmox-headers-6.14 6.14.11-6; Source: other'],
+      [pin('proxmox-kernel-6.14', '6.14.11-6'), pin('proxmox-headers-6.14', '6.14.11-6')],
+    ),
+    { installs: [], withheld: ['proxmox-headers-6.14=6.14.11-6'], removals: [], keptBack: [] },
   );
 });
 
