@@ -49,6 +49,9 @@ export interface SuggestedFix {
   readonly shutsDown?: true;
 }
 
+/** A finding offers the best fix and at most two others. `proxroll explain` has the rest. */
+export const maxSuggestedFixes = 3;
+
 export function formatSuggestedFixes(fixes: readonly SuggestedFix[]): string {
   return fixes.map(({ how, lines = [] }) => `${how}${lines.length === 0 ? '' : ` (${lines.join('; ')})`}`).join(', or ');
 }

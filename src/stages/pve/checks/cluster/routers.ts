@@ -8,11 +8,10 @@ import {
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
-import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatList, formatShortList } from '../../../../model/text/format.ts';
 import { getSeverityOfDrainProblem, type FindingWithoutCheckName, type PreflightContext } from '../check-context.ts';
-import { buildGuestPolicyFix } from '../guests/policy-fixes.ts';
-import { hasLocalDisks } from '../../../../model/guests/disks.ts';
+import { buildGuestPolicyFix, suggestMigrating } from '../guests/policy-fixes.ts';
 import { suggestNodeSetting } from '../../../../config/node-settings.ts';
 
 /** @param needsDeviceVote Whether the cluster has quorum without this node only if the quorum device votes. */
@@ -30,7 +29,7 @@ function findNodeRouterProblem(guest: GuestFacts, context: PreflightContext): Fi
   const connections = listNodeConnectionsThroughGuest(guest.vmid, cluster);
   if (connections.length === 0 || !evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)) return undefined;
   const fixes = [
-    ...(guest.kind === 'qemu' ? [proposeMigration(guest, context)] : []),
+    ...(guest.kind === 'qemu' ? suggestMigrating(guest, context) : []),
     { how: 'connect the nodes without that guest' },
     suggestNodeSetting(`patch ${guest.node} by hand`, config, [guest.node], 'patch', false),
   ];
@@ -71,7 +70,7 @@ function findQdeviceRouterProblem(
       advice: 'no action needed',
     };
   const fixes = [
-    proposeMigration(guest, context),
+    ...suggestMigrating(guest, context),
     { how: 'give the nodes a route to the quorum device that avoids this guest' },
     ...(!losesQuorum && method === 'shutdown' ? [buildGuestPolicyFix('let it go down with its node', 'leave', [guest], context)] : []),
     ...(losesQuorum && mayAcceptLoss ? [{ how: 'give it the leave policy and set accept_quorum_loss: true' }] : []),
@@ -84,11 +83,6 @@ function findQdeviceRouterProblem(
     advice: formatSuggestedFixes(fixes),
     fixes,
   };
-}
-
-function proposeMigration(guest: GuestFacts, context: PreflightContext): SuggestedFix {
-  const policy = hasLocalDisks(guest, context.cluster) ? 'migrate-with-disks' : 'migrate';
-  return buildGuestPolicyFix(`let ${formatGuestTitle(guest)} migrate`, policy, [guest], context);
 }
 
 /** A guest that is shut down shows in time whether a vote depends on it. One that goes down with its node does not. */

@@ -11,10 +11,15 @@ export function keepsGuestsInPlace(node: string, { config, willEvacuate }: Prefl
 }
 
 /** Suggests `reboot: never` for the nodes of these guests, except where the setting would not let this run continue. */
-export function suggestHoldingBackReboots(guests: readonly GuestFacts[], { config, scope }: PreflightContext): readonly SuggestedFix[] {
-  const isForThisNode = config.manualNode !== undefined || config.rollback !== undefined || isRebootOnlyConfig(config);
-  if (isForThisNode || (scope.when === 'before-node' && scope.reboots === true)) return [];
+export function suggestHoldingBackReboots(guests: readonly GuestFacts[], context: PreflightContext): readonly SuggestedFix[] {
+  if (!mayHoldBackReboots(context)) return [];
   const nodes = [...new Set(guests.map(({ node }) => node))];
   const how = `keep ${guests.length === 1 ? 'it' : 'them'} running, and reboot ${formatList(nodes)} yourself when it suits you`;
-  return [suggestNodeSetting(how, config, nodes, 'reboot', 'never')];
+  return [suggestNodeSetting(how, context.config, nodes, 'reboot', 'never')];
+}
+
+/** Returns false if the reboot is the purpose of the run, or is about to happen. */
+export function mayHoldBackReboots({ config, scope }: PreflightContext): boolean {
+  const isForThisNode = config.manualNode !== undefined || config.rollback !== undefined || isRebootOnlyConfig(config);
+  return !isForThisNode && !(scope.when === 'before-node' && scope.reboots === true);
 }

@@ -3,7 +3,7 @@ import type { Config } from '../../../../config/schema.ts';
 import { isSetInConfigFile, formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import type { SuggestedFix } from '../../../../model/run/finding.ts';
-import { mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, getGuestPolicySelector, type GuestPolicy } from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../../placement/policy-feasibility.ts';
@@ -26,11 +26,33 @@ export function suggestGuestPolicyFixes(
   guests: readonly GuestFacts[],
   { cluster, config }: Pick<PreflightContext, 'cluster' | 'config'>,
 ): readonly SuggestedFix[] {
-  return listFeasibleGuestPolicies(policies, guests, cluster, config).map((policy) => {
-    const keys = shouldChangeDefault(guests, cluster, config) ? ['all'] : undefined;
-    const fix = buildGuestPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
-    return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
-  });
+  return listFeasibleGuestPolicies(policies, guests, cluster, config).map((policy) =>
+    describeGuestPolicyFix(policy, guests, { cluster, config }),
+  );
+}
+
+/** Describes a policy that the caller has found to work for these guests. */
+export function describeGuestPolicyFix(
+  policy: Exclude<GuestPolicy, 'block'>,
+  guests: readonly GuestFacts[],
+  { cluster, config }: Pick<PreflightContext, 'cluster' | 'config'>,
+): SuggestedFix {
+  const keys = shouldChangeDefault(guests, cluster, config) ? ['all'] : undefined;
+  const fix = buildGuestPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
+  return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
+}
+
+/** Suggests the policy under which a guest that must keep running would migrate. The list is empty if it cannot. */
+export function suggestMigrating(guest: GuestFacts, context: Pick<PreflightContext, 'cluster' | 'config'>): readonly SuggestedFix[] {
+  return listFeasibleGuestPolicies(['migrate', 'migrate-with-disks'], [guest], context.cluster, context.config)
+    .slice(0, 1)
+    .map((policy) => buildGuestPolicyFix(`let ${formatGuestTitle(guest)} migrate`, policy, [guest], context));
+}
+
+/** Returns the configuration as it would be after `buildGuestPolicyFix` has been followed. */
+export function withGuestPolicy(config: Config, guests: readonly GuestFacts[], policy: GuestPolicy): Config {
+  const entries = Object.fromEntries(guests.map(({ vmid }) => [vmid, policy]));
+  return { ...config, guests: { ...config.guests, policy: { ...config.guests.policy, ...entries } } };
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { formatList } from '../../../../model/text/format.ts';
 import type { Config } from '../../../../config/schema.ts';
-import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes, maxSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import {
@@ -46,25 +46,30 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
         return toFinding(
           `runs on ${node.name}, and its tags select conflicting policies in guests.policy`,
           formatList(setting.entries.map(({ selector, value }) => `${locate(selector)} is ${value}`)),
-          suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+          suggestWorkingPolicies(guest, context).slice(0, maxSuggestedFixes),
         );
       const policy = getGuestPolicy(guest, config);
       if (policy === 'block' && !keepsGuestsInPlace(node.name, context))
         return toFinding(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
           { how: 'stop it' },
-          ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+          ...suggestWorkingPolicies(guest, context).slice(0, 1),
           ...suggestHoldingBackReboots([guest], context),
         ]);
       if (policy === 'leave' && isHaManagedGuest(guest, cluster))
         return toFinding(
           `on ${node.name} is an HA resource, so the HA manager would move it despite its policy`,
           'its policy is leave, which means that it should stay on its node',
-          [{ how: 'remove it from HA' }, ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context)],
+          [{ how: 'remove it from HA' }, ...suggestWorkingPolicies(guest, context).slice(0, maxSuggestedFixes - 1)],
         );
       return [];
     }),
   );
 };
+
+/** The policies are ordered from least to most disruptive. */
+function suggestWorkingPolicies(guest: GuestFacts, context: PreflightContext): readonly SuggestedFix[] {
+  return suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context);
+}
 
 /** Names the line of the configuration file that sets the guest's policy, if there is one. */
 function formatPolicySource(guest: GuestFacts, config: Config): string {

@@ -289,17 +289,17 @@ testCheck('guest-moves', [
   [
     'but its snapshots hold it then, and are named with the disk',
     where(guest(101, { configFacts: { ...withEfi.configFacts, snapshots: ['before'] } })),
-    ['blocker', /vm 101 cannot be migrated off pve1/, /snapshots \(before\)/, /remove its snapshots, or move efidisk0 to shared storage/],
+    ['blocker', /vm 101 cannot be migrated off pve1/, /snapshots \(before\)/, /policy\.101: shutdown\), or delete the snapshots$/],
   ],
   ['nor does the HA manager need leave to copy an EFI disk', withHa(guest(101, { ...haGuest, ...withEfi })), 'nothing'],
   [
-    'a disk that was left behind on local storage is to be removed, as it has no size by which it could be copied',
+    'a disk that was left behind on local storage is to be moved, as it has no size by which it could be copied',
     where(guest(101, leftDisk)),
     [
       'blocker',
       /vm 101 cannot be migrated off pve1/,
       /unused0 is on local storage/,
-      /remove unused0 if its data is no longer needed, or move it/,
+      /policy\.101: shutdown\), or move the detached disk unused0 to shared storage$/,
     ],
   ],
   ['a guest with local disks that may be stopped and started does not', policy(where(guest(101, localDisk)), 'shutdown'), 'nothing'],

@@ -36,7 +36,7 @@ testCheck('guest-moves', [
     [
       'blocker',
       /ct 200 \(dns\) cannot be migrated off pve1/,
-      /copy \/var\/lib\/vz\/snippets\/a\.sh to the other nodes, or put it on shared storage/,
+      /copy \/var\/lib\/vz\/snippets\/a\.sh to the other nodes or to shared storage/,
     ],
   ],
   [
@@ -47,10 +47,7 @@ testCheck('guest-moves', [
   [
     'no container is told to use a resource mapping',
     only(stick.path, stick.path, missing, ct(stick)),
-    [
-      'blocker',
-      /remove lxc\.mount\.entry from the guest configuration, or add a matching device to another node, or let proxroll shut it down/,
-    ],
+    ['blocker', /policy\.200: shutdown\), or give the other nodes a device like \/dev\/ttyUSB0 \(lxc\.mount\.entry\)$/],
   ],
   [
     'a container that would start without a stick is worth a remark',
@@ -88,7 +85,7 @@ testCheck('guest-moves', [
   [
     'a linked clone becomes whole on another storage',
     withConfig('qemu', { volumes: [volume('scsi0', 'local', { cloneOf: 'base-100-disk-0' })] }),
-    ['blocker', /linked clone of base-100-disk-0/, /move scsi0 to another storage/],
+    ['blocker', /linked clone of base-100-disk-0/, /move scsi0 to shared storage, which turns the linked clone/],
   ],
   [
     'a VM with more processors than any other node is told how many it may have',

@@ -15,7 +15,7 @@ testCheck('guest-moves', [
   [
     'blocks if every target is in never_migrate_to',
     { cluster: snapshot, config: config({ never_migrate_to: ['pve1', 'pve3'] }) },
-    ['blocker', /pve1: it has receive_guests: false/, /remove nodes.pve1.receive_guests or nodes.pve3.receive_guests/],
+    ['blocker', /pve1: it has receive_guests: false/, /\| remove nodes.pve1.receive_guests, or let/],
   ],
 ]);
 

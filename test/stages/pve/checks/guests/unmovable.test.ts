@@ -1,0 +1,91 @@
+/** Tests the advice for guests that have more than one obstacle, or one that only seems to be an obstacle. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestConfig, GuestFacts, GuestVolume } from '../../../../../src/model/guests/guest.ts';
+import { knownValue } from '../../../../../src/model/query-result.ts';
+import { gib } from '../../../../../src/model/text/format.ts';
+import { clusterState, config, guest, volume } from '../../../../builders.ts';
+import { buildThreeNodes, runCheck, type CheckInput } from '../check-table.ts';
+
+const localDisk = volume('scsi0', 'local-lvm', { bytes: 8 * gib });
+const sharedDisk = volume('scsi0', 'nfs');
+const image = (storage: string): GuestVolume => volume('ide2', storage, { use: 'iso', volume: `${storage}:iso/installer.iso` });
+const bindMount = (key: string, path: string): GuestVolume => ({ key, volume: path, use: 'bind-mount', declaredShared: false });
+const vm = (vmid: number, configFacts: Partial<GuestConfig>, node = 'pve1'): GuestFacts => guest(vmid, { node, configFacts });
+const container = (...volumes: readonly GuestVolume[]): GuestFacts => guest(101, { kind: 'lxc', configFacts: { volumes } });
+
+const shutdown = 'let proxroll shut it down while its node reboots | guests.policy.101: shutdown';
+const withDisks = 'migrate it with its local disks, which takes longer | guests.policy.101: migrate-with-disks';
+
+function check(guests: readonly GuestFacts[], more: Omit<CheckInput, 'cluster'> = {}) {
+  return runCheck('guest-moves', { cluster: clusterState({ nodes: buildThreeNodes(), guests: [...guests, guest(199)] }), ...more });
+}
+
+function listFixes(guests: readonly GuestFacts[], more?: Omit<CheckInput, 'cluster'>): readonly string[] {
+  const [finding, ...others] = check(guests, more);
+  assert.deepEqual(others, []);
+  return (finding?.fixes ?? []).map(({ how, lines = [] }) => [how, ...lines].join(' | '));
+}
+
+test('does not blame an ISO image on shared storage for a local disk', () => {
+  assert.deepEqual(listFixes([vm(101, { volumes: [localDisk, image('nfs')] })]), [shutdown, withDisks, 'move the disks to shared storage']);
+});
+
+test('ejects a local ISO image only together with a way to move the local disk', () => {
+  const eject = 'eject the ISO image (on pve1: qm set 101 --ide2 none,media=cdrom)';
+  assert.deepEqual(listFixes([vm(101, { volumes: [localDisk, image('local')] })]), [
+    shutdown,
+    `${eject}, and ${withDisks}`,
+    `${eject}, and move the disks to shared storage`,
+  ]);
+});
+
+test('a guest with a local disk and a local ISO image joins the guests with local disks', () => {
+  const findings = check([vm(101, { volumes: [localDisk] }), vm(102, { volumes: [localDisk, image('local')] })]);
+  assert.deepEqual(
+    findings.map(({ headline, evidence }) => [headline, evidence]),
+    [
+      [
+        '2 guests have local disks and cannot move: vm 101, vm 102',
+        'their disks are on local-lvm; vm 102: ide2 is the image local:iso/installer.iso on local storage',
+      ],
+    ],
+  );
+});
+
+test('VMs with local ISO images share one finding, which has the command for each', () => {
+  const volumes = [sharedDisk, image('local')];
+  assert.equal(
+    listFixes([vm(101, { volumes }), vm(102, { volumes }, 'pve2')])[0],
+    'eject the ISO image (on pve1: qm set 101 --ide2 none,media=cdrom; on pve2: qm set 102 --ide2 none,media=cdrom)',
+  );
+});
+
+test('neither deletes a detached disk nor offers to copy it without knowing its size', () => {
+  assert.deepEqual(listFixes([vm(101, { volumes: [localDisk, volume('unused0', 'local-lvm')] })]), [
+    shutdown,
+    'move the disks to shared storage, and move the detached disk unused0 to shared storage',
+  ]);
+});
+
+test('names every bind mount', () => {
+  assert.deepEqual(listFixes([container(volume('rootfs', 'nfs'), bindMount('mp0', '/srv/a'), bindMount('mp1', '/srv/b'))]), [
+    shutdown,
+    'if every node has the same data under /srv/a and /srv/b, add shared=1 to mp0 and mp1',
+  ]);
+});
+
+test('does not present shared=1 as enough for a container whose root disk is local', () => {
+  assert.deepEqual(listFixes([container(volume('rootfs', 'local-lvm', { bytes: gib }), bindMount('mp0', '/srv/a'))]), [
+    shutdown,
+    'move the disks to shared storage, and if every node has the same data under /srv/a, add shared=1 to mp0',
+  ]);
+});
+
+test('suggests deleting snapshots last, and only if the guest can then move', () => {
+  const more = { config: config({ guests: { policy: { all: 'migrate-with-disks' } } }) };
+  const facts = { volumes: [localDisk], snapshots: ['before'] };
+  assert.deepEqual(listFixes([vm(101, facts)], more), [shutdown, 'delete the snapshots']);
+  assert.doesNotMatch(listFixes([vm(101, { ...facts, pinnedBy: ['serial0'] })], more).join(), /snapshots/);
+  assert.deepEqual(listFixes([{ ...vm(101, facts), memoryBytes: knownValue(900 * gib) }], more), [shutdown]);
+});
