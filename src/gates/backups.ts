@@ -5,7 +5,7 @@ import { formatDuration } from '../model/text/format.ts';
 import type { BackupAttempt, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
-import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
 
 export type BackupVerdict =
   /** The guest has a recent backup, or needs none because it does not run. */
@@ -62,6 +62,28 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
     return { kind: 'missing', why: Number.isFinite(ageMs) ? `${formatDuration(ageMs)} old` : 'none' };
   };
+}
+
+/** Says how these guests get the backup that they lack. */
+export function formatBackupAdvice(
+  verdict: Exclude<BackupVerdict['kind'], 'ok'>,
+  guests: readonly GuestFacts[],
+  { storages }: Pick<ClusterState, 'storages'>,
+): string {
+  if (verdict === 'running') return 'wait until the backup has finished';
+  const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
+    const storage = chooseBackupStorage(node, valueOrDefault(storages, []));
+    const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
+    const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${storage ?? 'STORAGE'}`;
+    return storage === undefined ? `${command}, after giving ${node} a storage for backups` : command;
+  });
+  return `${verdict === 'unknown' ? 'make that storage available, or make a new backup ' : ''}${commands.join('; ')}`;
+}
+
+/** The storage `local` comes last, because it is on the node's root file system, which a backup can fill. It is vzdump's default. */
+function chooseBackupStorage(node: string, storages: readonly StorageFacts[]): string | undefined {
+  const usable = storages.filter((row) => row.node === node && row.available && row.content.includes('backup'));
+  return (usable.find(({ shared }) => shared) ?? usable.find(({ storage }) => storage !== 'local') ?? usable[0])?.storage;
 }
 
 function findUnreadableStorage({ backupListings }: BackupState): string | undefined {

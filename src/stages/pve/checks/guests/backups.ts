@@ -1,9 +1,8 @@
 /** Checks that running guests have a recent backup before they or their nodes are patched. */
 import { isGuestConfiguredForPatching, getMaxBackupAgeMs } from '../../../../config/machine-settings.ts';
-import { createBackupChecker, getMaxBackupAgeOrDefaultMs, type BackupVerdict } from '../../../../gates/backups.ts';
+import { createBackupChecker, formatBackupAdvice, getMaxBackupAgeOrDefaultMs, type BackupVerdict } from '../../../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
-import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 
@@ -50,10 +49,17 @@ function checkNodeBackups(
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
     ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
-      return { ...finding, advice: 'wait until the backup has finished', passes: true };
+      return { ...finding, advice: formatBackupAdvice('running', [], cluster), passes: true };
     }),
     ...describeUnknownBackups(unknown, node, isPatched).map((finding) => {
-      return { ...finding, advice: `make that storage available, or make a new backup ${formatBackupCommands(unknown, cluster)}` };
+      return {
+        ...finding,
+        advice: formatBackupAdvice(
+          'unknown',
+          unknown.map(({ guest }) => guest),
+          cluster,
+        ),
+      };
     }),
   ];
 }
@@ -92,7 +98,11 @@ function describeMissingBackups(
       subject,
       headline: `${subjectPhrase} no backup from the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
       evidence: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
-      advice: formatBackupCommands(withoutBackup, cluster),
+      advice: formatBackupAdvice(
+        'missing',
+        withoutBackup.map(({ guest }) => guest),
+        cluster,
+      ),
       ...(titles.length === 1 ? {} : { guests: titles }),
       ...(severity === 'blocker' ? { key: { kind: 'backup', names: withoutBackup.map(({ guest }) => `${guest.vmid}`) } } : {}),
     },
@@ -108,19 +118,4 @@ function describeUnknownBackups(
   if (first === undefined) return [];
   const what = `cannot tell whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup`;
   return [buildReadFailureFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
-}
-
-/** Returns the `vzdump` commands that back up these guests, one for each node. */
-function formatBackupCommands(withoutBackup: readonly GuestWithoutBackup[], { storages }: Pick<ClusterState, 'storages'>): string {
-  const guests = withoutBackup.map(({ guest }) => guest);
-  return [...new Set(guests.map(({ node }) => node))]
-    .map((node) => {
-      const backupStorages = storages.known
-        ? storages.value.filter((row) => row.node === node && row.available && row.content.includes('backup'))
-        : [];
-      const storage = (backupStorages.find(({ shared }) => shared) ?? backupStorages[0])?.storage;
-      const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
-      return `on ${node}: vzdump ${vmids.join(' ')}${storage === undefined ? '' : ` --storage ${storage}`}`;
-    })
-    .join('; ');
 }
