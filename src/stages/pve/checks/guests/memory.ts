@@ -5,8 +5,10 @@ import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
-import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
-import { planCheckedMoves, suggestMemorySettings } from './memory-fixes.ts';
+import { formatSuggestedFixes, maxSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import type { Config } from '../../../../config/schema.ts';
+import { planNodeEvacuation } from '../../plan/guest-moves.ts';
+import { planCheckedMoves, suggestHaScheduler, suggestMemorySettings, suggestShutdownsForMemory } from './memory-fixes.ts';
 import { getGuestPlacementForDrain } from './placement.ts';
 import {
   buildReadFailureFinding,
@@ -26,25 +28,39 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
   const settings = isSolvable ? [] : suggestMemorySettings(context);
   // `sentTo` is the target node that the HA manager would pick. If it is set, planning failed because of that particular target, not
   // because the cluster has too little memory in total.
-  if (!isSolvable && moves.sentTo !== undefined) return addFixes(describeFailedPlan(moves, context), settings);
-  const perNodeFindings = context.checkedNodes.flatMap((node) =>
-    isSolvable && context.willEvacuate(node.name)
-      ? []
-      : describeMemoryShortage(getGuestPlacementForDrain(node.name, context), node.name, context),
-  );
-  const findings =
-    isSolvable || perNodeFindings.some((finding) => finding.subject === moves.node)
-      ? perNodeFindings
-      : [...perNodeFindings, describeFailedPlan(moves, context)];
-  return findings.map((finding) => addFixes(finding, settings));
+  if (!isSolvable && moves.sentTo !== undefined) return explainFailedPlan(moves, settings, context);
+  const perNodeFindings = context.checkedNodes.flatMap(({ name }) => {
+    if (isSolvable && context.willEvacuate(name)) return [];
+    const placement = getGuestPlacementForDrain(name, context);
+    const unplaced = placement.lackingMemory.map(({ guest }) => formatGuestTitle(guest));
+    const planMoves = (config: Config) => planNodeEvacuation(name, context.cluster, config);
+    return [describeMemoryShortage(placement, name, context)]
+      .flat()
+      .map((finding) => addFixes(finding, () => [...suggestShutdownsForMemory(name, unplaced, planMoves, context), ...settings]));
+  });
+  return isSolvable || perNodeFindings.some((finding) => finding.subject === moves.node)
+    ? perNodeFindings
+    : [...perNodeFindings, explainFailedPlan(moves, settings, context)];
 };
 
 type FailedMovePlan = Exclude<MigrationPlanSummary, { kind: 'planned' }>;
 
-function addFixes(finding: FindingWithoutCheckName, settings: readonly SuggestedFix[]): FindingWithoutCheckName {
-  if (settings.length === 0 || finding.severity !== 'blocker') return finding;
-  const fixes = [{ how: finding.advice }, ...settings];
+/** Puts the fixes that were tested before the finding's general advice. Testing takes time, so it is done only for a blocker. */
+function addFixes(finding: FindingWithoutCheckName, findTestedFixes: () => readonly SuggestedFix[]): FindingWithoutCheckName {
+  const tested = finding.severity === 'blocker' ? findTestedFixes() : [];
+  if (tested.length === 0) return finding;
+  const fixes = [...tested, { how: finding.advice }].slice(0, maxSuggestedFixes);
   return { ...finding, advice: formatSuggestedFixes(fixes), fixes };
+}
+
+function explainFailedPlan(moves: FailedMovePlan, settings: readonly SuggestedFix[], context: PreflightContext): FindingWithoutCheckName {
+  const planMoves = (config: Config) => planCheckedMoves({ ...context, config });
+  const lacksOnlyMemory = moves.sentTo !== undefined && listHaTargetObstacles(moves.guests[0], moves.sentTo, context).length === 0;
+  return addFixes(describeFailedPlan(moves, context), () => [
+    ...(lacksOnlyMemory ? suggestHaScheduler(context) : []),
+    ...suggestShutdownsForMemory(moves.node, moves.guests, planMoves, context),
+    ...settings,
+  ]);
 }
 
 /** Builds the finding for a migration plan that failed for a reason other than the total free memory of the other nodes. */
@@ -67,7 +83,7 @@ function describeFailedPlan(
       subject: node,
       headline: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       evidence: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
-      advice: `fix the problem on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
+      advice: `fix the problem on ${sentTo}, or exclude that node with an HA rule`,
     };
   if (sentTo !== undefined)
     return {
@@ -75,7 +91,7 @@ function describeFailedPlan(
       subject: node,
       headline: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
       evidence: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
-      advice: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
+      advice: `free ${formatBytes(missingBytes)} on ${sentTo}`,
     };
   return {
     severity: getSeverityOfDrainProblem(node, context),
@@ -85,7 +101,7 @@ function describeFailedPlan(
         ? `${node} cannot be drained: the other nodes have too little memory`
         : `could not find a target node with enough memory for every guest on ${node}`,
     evidence: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
-    advice: `free ${formatBytes(missingBytes)} of memory on the other nodes, or give guests on ${node} the shutdown policy`,
+    advice: `free ${formatBytes(missingBytes)} of memory on the other nodes`,
   };
 }
 
@@ -123,7 +139,7 @@ function describeMemoryShortage(
     evidence:
       `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; cannot place ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
       `${smallestShortage === undefined ? '' : `: ${smallestShortage.node} needs ${formatBytes(smallestShortage.bytes)} more`}`,
-    advice: `stop or shrink guests, or give some guests on ${node} the shutdown policy`,
+    advice: 'stop or shrink guests',
   };
 }
 
