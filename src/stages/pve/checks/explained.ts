@@ -34,8 +34,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   quorum: {
     means: 'The cluster has no quorum, or would lose it while a node reboots.',
-    fix: 'Bring the missing nodes back (`pvecm status` lists the members). Repair a disconnected quorum device, or remove it with `pvecm qdevice remove`. In a two-node cluster, add a quorum device or accept the risk with `accept_quorum_loss: true`.',
-    more: 'In a two-node cluster without a quorum device or `two_node`, `/etc/pve` is read-only and no guest can start while one node reboots. With HA this is always refused, because the HA manager would fence the other node. A guest that is the gateway to the quorum device or to another node must migrate off its node. A cluster of three or four nodes cannot lose a second node during a reboot; that finding is informational. A node that has a `corosync.conf` but sees no cluster is treated as isolated, not standalone: check `journalctl -b -u corosync -u pve-cluster`.',
+    fix: 'Bring the missing nodes back (`pvecm status` lists the members). Repair a disconnected quorum device; with three or more nodes, you can also remove it with `pvecm qdevice remove`. In a two-node cluster, add a quorum device or accept the risk with `accept_quorum_loss: true`. If one node has more votes than the others, set its `quorum_votes` to 1 in `/etc/pve/corosync.conf`, or reboot it yourself with `nodes.NODE.reboot: never`.',
+    more: 'In a two-node cluster without a quorum device or `two_node`, `/etc/pve` is read-only and no guest can start while one node reboots. With HA this is always refused, because the HA manager would fence the other node. A quorum device does not help while one of two nodes has a second vote. A guest that is the gateway to the quorum device or to another node must migrate off its node. A cluster of three or four nodes cannot lose a second node during a reboot; that finding is informational. A node that has a `corosync.conf` but sees no cluster is treated as isolated, not standalone: check `journalctl -b -u corosync -u pve-cluster`.',
   },
   online: {
     means:
@@ -271,12 +271,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   'guest-moves': {
     means:
       'A guest that must leave the node cannot be migrated: it has local disks, USB or PCI devices, a bind mount or an ISO image on local storage, or no other node has what it needs.',
-    fix: 'Let proxroll shut it down for the reboot with `guests: { policy: shutdown }`, or for one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
+    fix: 'Let proxroll shut it down for the reboot with `guests: { policy: shutdown }`, or for one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. The finding has the command that ejects an ISO image. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
     more: "A guest with local disks can also migrate to a node with a recent replica (`limits.replica_age_minutes`). An HA guest needs a replica on every node that its rules allow. Copied disks must fit into `limits.copied_disks_gib` and leave 10 % or 50 GiB of the target storage free, whichever is less. Bind mounts and disks given by path can migrate if they are marked `shared=1`, and devices can if a resource mapping covers the target. Other obstacles are an HA rule that proxroll cannot interpret; a different CPU with type `host`; a missing bridge, SDN zone or storage; an older QEMU or release; fewer CPUs than the VM has; snippets, hookscripts and ROM files that exist only on its node; and a target without exactly one address in the migration network. Proxmox VE's own precondition check also runs before each migration.",
   },
   memory: {
     means: 'The guests of a node do not fit into the memory of the other nodes.',
-    fix: 'Stop or shrink guests, or give some of them the `shutdown` policy. If `vm_memory: used` or a lower `limits.memory_reserve_percent` would be enough, the finding says so.',
+    fix: 'Give the guests that the finding names the `shutdown` policy, or stop or shrink guests. If `vm_memory: used`, a lower `limits.memory_reserve_percent` or another HA scheduler would be enough, the finding says so.',
     more: 'A VM counts with its full memory. A container, a VM with a lower `balloon` value, and any VM with `vm_memory: used` count with their current usage plus 25 %. The HA manager picks the node with the fewest services and ignores memory, so it may overfill a node, unless `crs` in datacenter.cfg is `ha=static` or `ha=dynamic`.',
   },
 };

@@ -14,7 +14,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { formatList, mib } from '../../../model/text/format.ts';
 import { aptCachePath, findFileSystemForPath } from '../discovery/node-selectors.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
-import { assessQuorumWithoutNode } from './cluster/quorum.ts';
+import { assessQuorumWithoutNode } from './cluster/quorum-votes.ts';
 
 interface Causes {
   readonly cluster: ClusterState;

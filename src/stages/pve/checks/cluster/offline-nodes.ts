@@ -3,7 +3,7 @@ import { judgeOfflineNode, type OfflineNodeVerdict } from '../../../../gates/off
 import type { NodeFacts } from '../../../../model/cluster/node.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
-import { assessQuorumWithoutNode } from './quorum.ts';
+import { assessQuorumWithoutNode } from './quorum-votes.ts';
 import { isNodeExcluded, suggestNodeSetting } from '../../../../config/node-settings.ts';
 
 export function isToleratedOfflineNode(node: NodeFacts, context: PreflightContext): boolean {

@@ -2,20 +2,25 @@
 import { buildSettingFix } from '../setting-fix.ts';
 import { blameStoppedGuests } from '../../../../gates/routers.ts';
 import { findRouterProblems } from './routers.ts';
-import { formatList } from '../../../../model/text/format.ts';
-import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
+import { formatList, pluralize } from '../../../../model/text/format.ts';
+import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { QuorumFacts } from '../../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import {
   buildReadFailureFinding,
+  createPreflightContext,
   getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
-import type { NodeFacts } from '../../../../model/cluster/node.ts';
+import { suggestNodeSetting, withNodeSettings } from '../../../../config/node-settings.ts';
+import { mayHoldBackReboots } from '../guests/held-reboots.ts';
+import { suggestMigrating } from '../guests/policy-fixes.ts';
+import { findQuorumRepair, keepsQuorumWithoutQdevice, moveQdeviceAdvice } from './quorum-repair.ts';
+import { assessQuorumWithoutNode } from './quorum-votes.ts';
 
 export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
@@ -56,14 +61,15 @@ function describeIsolatedNode(evidence: string, { cluster: { ownNode }, allHosts
   };
 }
 
-function describeUnreliableQdevice(evidence: string, { scope }: PreflightContext): FindingWithoutCheckName {
+function describeUnreliableQdevice(evidence: string, { scope, cluster }: PreflightContext): FindingWithoutCheckName {
+  const removal = keepsQuorumWithoutQdevice(cluster.nodes) ? ', or remove the device with: pvecm qdevice remove' : '';
   const stopped = blameStoppedGuests(scope.temporaryChanges ?? []);
   return {
     severity: 'blocker',
     subject: 'cluster',
     headline: 'the quorum device is not voting reliably',
     evidence: stopped === undefined ? evidence : `${stopped.evidence}; ${evidence}`,
-    advice: `${stopped === undefined ? '' : `${stopped.advice}; otherwise `}make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each), or remove the device with: pvecm qdevice remove`,
+    advice: `${stopped === undefined ? '' : `${stopped.advice}; otherwise `}make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each)${removal}`,
   };
 }
 
@@ -82,35 +88,31 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
   const qdeviceGuest = findAffectedQdeviceGuest(node, quorum, context);
   const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node, qdeviceGuest === undefined ? 'stays' : 'goes');
   if (verdict.kind !== 'loses-quorum') return [];
+  const votes = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
+  const headline = `the cluster would lose quorum while ${node} is down`;
+  const common = { severity: getSeverityOfDrainProblem(node, context), subject: node };
+  const offer = (...fixes: readonly SuggestedFix[]) => ({ advice: formatSuggestedFixes(fixes), fixes });
   if (qdeviceGuest !== undefined && assessQuorumWithoutNode(quorum, cluster.nodes, node).kind === 'yes')
     return {
-      severity: getSeverityOfDrainProblem(node, context),
-      subject: node,
-      headline: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
-      evidence: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
-      advice: `allow that guest to migrate (guests.policy.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
+      ...common,
+      headline: `${headline}: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with that node`,
+      evidence: votes,
+      ...offer(...suggestMigrating(qdeviceGuest, context), { how: moveQdeviceAdvice }),
     };
-  const evidence = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
-  const headline = `the cluster would lose quorum while ${node} is down`;
-  const severity = getSeverityOfDrainProblem(node, context);
+  const { how, unequalNodes } = findQuorumRepair({ quorum, nodes: cluster.nodes, qdeviceNode: qdeviceGuest?.node });
+  const evidence = [votes, ...unequalNodes.map(({ name, votes: count }) => `${name} has ${pluralize(count, 'vote')}`)].join('; ');
+  const holdBack = unequalNodes.length === 0 ? [] : suggestHoldingBackReboot(node, context);
   // In a two-node cluster whose other node is switched off, the rebooted node would wait for its peer and never regain quorum.
   if (!verdict.pair || cluster.nodes.some(({ online }) => !online))
-    return {
-      severity,
-      subject: node,
-      headline,
-      evidence,
-      advice: `bring all nodes and any quorum device back online before ${node} reboots`,
-    };
+    return { ...common, headline, evidence, ...offer({ how }, ...holdBack) };
   const consequence = 'without quorum, /etc/pve is read-only and no guest can be started or changed';
   if (!cluster.ha.known) return buildReadFailureFinding(node, `${headline}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
     return {
-      severity,
-      subject: node,
+      ...common,
       headline: `${headline}, and the HA manager would fence the other node`,
       evidence: `${evidence}; HA is in use`,
-      advice: 'add a quorum device (pvecm qdevice setup); or temporarily remove the HA resources and set accept_quorum_loss',
+      ...offer({ how }, { how: 'temporarily remove the HA resources and set accept_quorum_loss' }, ...holdBack),
     };
   if (config.accept_quorum_loss)
     return {
@@ -118,13 +120,18 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
       subject: node,
       headline: `${headline}, as accept_quorum_loss allows`,
       evidence: `${evidence}; ${consequence}`,
-      advice: 'no action needed; adding a quorum device would keep the cluster quorate during reboots',
+      advice: `no action needed; to keep the cluster quorate during reboots, ${how}`,
     };
-  const fixes = [
-    { how: 'add a quorum device (pvecm qdevice setup)' },
-    buildSettingFix(config, 'accept it', ['accept_quorum_loss'], 'true'),
-  ];
-  return { severity, subject: node, headline, evidence: `${evidence}; ${consequence}`, advice: formatSuggestedFixes(fixes), fixes };
+  const accept = buildSettingFix(config, 'accept it', ['accept_quorum_loss'], 'true');
+  return { ...common, headline, evidence: `${evidence}; ${consequence}`, ...offer({ how }, accept, ...holdBack) };
+}
+
+/** Suggests `reboot: never` for the node, if the problem would then be only a warning. */
+function suggestHoldingBackReboot(node: string, context: PreflightContext): readonly SuggestedFix[] {
+  const { cluster, config, scope } = context;
+  if (!mayHoldBackReboots(context) || !context.willEvacuate(node)) return [];
+  if (createPreflightContext(cluster, withNodeSettings(config, [node], { reboot: 'never' }), scope).willEvacuate(node)) return [];
+  return [suggestNodeSetting(`reboot ${node} yourself when it suits you`, config, [node], 'reboot', 'never')];
 }
 
 /**
@@ -144,73 +151,4 @@ function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: Prefl
     evidence: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
     advice: '',
   };
-}
-
-export type VotingNode = Pick<NodeFacts, 'name' | 'votes' | 'online'>;
-
-/** Says whether the other nodes keep quorum when one node goes down. */
-export type QuorumVerdict =
-  /**
-   * Quorum is kept. `spareVotes` is the number of votes above the quorum threshold. `survivesOneMore` is true if quorum would also survive
-   * the failure of the remaining member with the most votes.
-   */
-  | {
-      readonly kind: 'yes';
-      readonly votesLeft: number;
-      readonly threshold: number;
-      readonly spareVotes: number;
-      readonly survivesOneMore: boolean;
-    }
-  /** The cluster has no quorum now, so no node may go down. */
-  | { readonly kind: 'not-quorate' }
-  /** A quorum device is configured, but its vote is unreliable. */
-  | { readonly kind: 'qdevice-untrusted'; readonly evidence: string }
-  /**
-   * Quorum would be lost. `pair` is true for a two-node cluster without a tie-breaker, which is the only case in which the administrator
-   * may accept that loss.
-   */
-  | { readonly kind: 'loses-quorum'; readonly votesLeft: number; readonly threshold: number; readonly pair: boolean };
-
-/**
- * Determines whether the cluster keeps quorum while one node is down, using corosync's rule that quorum needs more than half of the
- * expected votes (`man votequorum`). Call this again just before a reboot, not only during planning.
- *
- * @param nodes All nodes of the cluster, including the node that goes down.
- * @param leaving The node that goes down. If that node is already offline, no votes are lost.
- * @param device Pass `goes` if the machine that runs the quorum device goes down too.
- */
-export function assessQuorumWithoutNode(
-  quorum: QuorumFacts,
-  nodes: readonly VotingNode[],
-  leaving: string,
-  device: 'stays' | 'goes' = 'stays',
-): QuorumVerdict {
-  if (!quorum.quorate) return { kind: 'not-quorate' };
-  if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted)
-    return { kind: 'qdevice-untrusted', evidence: quorum.qdevice.evidence };
-  const lostVotes =
-    sumVotes(nodes.filter((node) => node.online && node.name === leaving)) + (device === 'goes' ? countQdeviceVotes(quorum) : 0);
-  const votesLeft = countCurrentVotes(quorum, nodes) - lostVotes;
-  const { threshold } = quorum;
-  if (votesLeft < threshold)
-    return { kind: 'loses-quorum', votesLeft, threshold, pair: nodes.length === 2 && quorum.qdevice.kind === 'none' };
-  const staying = nodes.filter((node) => node.online && node.name !== leaving).map((node) => node.votes);
-  const largest = Math.max(0, ...staying, device === 'goes' ? 0 : countQdeviceVotes(quorum));
-  return { kind: 'yes', votesLeft, threshold, spareVotes: votesLeft - threshold, survivesOneMore: votesLeft - largest >= threshold };
-}
-
-/**
- * Counts the votes present now. Corosync's total should equal the sum over the online nodes and the quorum device; if the two differ, the
- * smaller number is the safe one.
- */
-function countCurrentVotes(quorum: QuorumFacts, nodes: readonly VotingNode[]): number {
-  return Math.min(quorum.totalVotes, sumVotes(nodes.filter((node) => node.online)) + countQdeviceVotes(quorum));
-}
-
-function countQdeviceVotes(quorum: QuorumFacts): number {
-  return quorum.qdevice.kind === 'configured' ? quorum.qdevice.votes : 0;
-}
-
-function sumVotes(nodes: readonly VotingNode[]): number {
-  return nodes.reduce((votes, node) => votes + node.votes, 0);
 }

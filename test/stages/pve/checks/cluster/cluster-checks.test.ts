@@ -234,7 +234,7 @@ testCheck('quorum', [
   [
     'accept_quorum_loss is for two nodes only',
     { cluster: clusterState({ nodes: buildThreeNodes('pve3', {}, { online: false }) }), config: accepting, scope: onlyPve2 },
-    ['blocker', /bring all nodes and any quorum device back/],
+    ['blocker', /bring pve3 back online$/],
   ],
   [
     'a node that stays up is a warning',
