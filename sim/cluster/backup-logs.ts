@@ -71,7 +71,9 @@ export function listStoredBackups(storage: string, node: SimNode, world: SimClus
 
 /** Unless the scenario names a storage, backups go to a backup server, else to a shared storage, else to a local one. */
 function getBackupStorage({ vmid, node }: LastBackup, world: SimCluster): string | undefined {
-  const { backup } = world.guests.find(vmid)?.spec ?? {};
+  const guest = world.guests.find(vmid);
+  if (guest?.backupStorage !== undefined) return guest.backupStorage;
+  const backup = guest?.spec.backup;
   if (typeof backup === 'object' && backup.storage !== undefined) return backup.storage;
   const usable = world.storages.all.filter(({ content, nodes }) => content.includes('backup') && (nodes?.includes(node) ?? true));
   return (usable.find(({ type }) => type === 'pbs') ?? usable.find(({ shared }) => shared) ?? usable[0])?.id;

@@ -49,10 +49,12 @@ export class SimGuest {
   readonly tags: readonly string[];
   readonly pool: string | undefined;
   readonly onBoot: boolean;
-  readonly disks: readonly SimGuestDisk[];
   readonly startMs: number | undefined;
   readonly ha: HaResourceSpec | undefined;
+  disks: readonly SimGuestDisk[];
   shutdownMs: number | 'never' | undefined;
+  /** The storage that `vzdump` has last written the guest to. */
+  backupStorage: string | undefined;
   /** The node that owns the guest's configuration. */
   node: string;
   /** False once the guest has been deleted. */
@@ -264,8 +266,14 @@ export class SimGuest {
     return this.#path.path;
   }
 
-  /** Simulates `qm set`. A running VM applies the change only after a full stop and start. */
+  /** Simulates `qm set`. A running VM ejects a CD at once, and applies other changes only after a full stop and start. */
   set(key: string, value: string): void {
+    if (value === 'none,media=cdrom' && this.#extra[key]?.includes('media=cdrom') === true) {
+      this.#extra = { ...this.#extra, [key]: value };
+      this.disks = this.disks.filter((disk) => disk.key !== key);
+      this.#text = undefined;
+      return;
+    }
     this.#pendingConfig = { ...this.#pendingConfig, [key]: value };
     if (!this.up) this.applyPendingConfig();
   }

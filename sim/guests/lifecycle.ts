@@ -145,6 +145,11 @@ export class SimGuests {
     this.#world.log.record({ type: 'guest.runs', vmid: guest.vmid, title: guest.title, node: guest.node, how });
   }
 
+  /** Lets a paused VM continue. */
+  resume(guest: SimGuest): void {
+    if (guest.status === 'paused') this.#change(guest, 'running');
+  }
+
   /** Boots the guest's operating system with the packages installed since its last start. */
   #bootInside(guest: SimGuest): void {
     const { inside, kind, node, losesServices } = guest;

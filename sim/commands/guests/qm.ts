@@ -39,6 +39,8 @@ export function simulateQm(process: SimProcess): number | Promise<number> {
       return simulateGuestShutdown(process, 'qemu', args);
     case 'reboot':
       return simulateGuestReboot(process, args);
+    case 'resume':
+      return resumeVm(process, args);
     case 'stop':
       return simulateGuestStop(process, 'qemu', args);
     case 'snapshot':
@@ -81,6 +83,16 @@ function setVmOptions(process: SimProcess, { operands: [vmid], options }: GuestC
       .join(' ')}`,
   );
   process.world.pmxcfs.touchGuests();
+  return 0;
+}
+
+/** Handles `qm resume`, which prints nothing. */
+function resumeVm(process: SimProcess, { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'qemu', vmid);
+  if (guest === undefined) return 2;
+  if (!guest.up) return process.fail(255, `VM ${guest.vmid} not running`);
+  if (guest.lock !== undefined && guest.lock !== 'backup') return process.fail(255, `VM is locked (${guest.lock})`);
+  process.world.guests.resume(guest);
   return 0;
 }
 
