@@ -172,6 +172,12 @@ export class SimulatedProgram {
     this.#carried = this.#start();
   }
 
+  /** Starts the service, and returns whether the condition was met before it ended. It then goes on working in the background. */
+  runsUntil(argv: readonly string[], condition: Promise<void>): Promise<boolean> {
+    this.#carried = this.#start(argv);
+    return this.#driven(Promise.race([condition.then(() => true), this.#carried.done.then(() => false)]));
+  }
+
   /** Waits for the service that a command has started. */
   async ends(): Promise<ExitCode | undefined> {
     return this.#carried === undefined ? undefined : this.#driven(this.#carried.done);

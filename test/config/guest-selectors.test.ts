@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideGuestSelection, describePatchConflict, findPatchConflict, type PatchCandidate } from '../../src/config/guest-patching.ts';
+import {
+  decideGuestSelection,
+  describePatchConflict,
+  findPatchConflict,
+  findUndecidedEntry,
+  type PatchCandidate,
+} from '../../src/config/guest-patching.ts';
 import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { getGuestSettings } from '../../src/config/machine-settings.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
@@ -109,6 +115,15 @@ guests:
     snapshot: true,
     update: 'pihole -up',
   });
+});
+
+test('names the entry that may give a setting to a guest whose tags are unknown', () => {
+  assert.equal(findUndecidedEntry(load('guests.patch: {110: pihole, tag:db: {reboot: never}}'), unlisted), 'tag:db');
+  assert.equal(
+    findUndecidedEntry(load('guests.patch: {110: {name: pihole, reboot: never}, tag:db: {reboot: never}}'), unlisted),
+    undefined,
+  );
+  assert.equal(findUndecidedEntry(load('guests.patch: {110: pihole, tag:db: {reboot: never}}'), pihole), undefined);
 });
 
 test('a guest under machines takes nothing from guests.patch', () => {

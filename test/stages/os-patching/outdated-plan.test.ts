@@ -65,3 +65,11 @@ for (const [title, keys, steps, expected, now] of cases)
 test('judges the guest as it was planned if the guests cannot be listed', () => {
   assert.equal(explainOutdatedPlan([full], config(patch({ all: true, app: false })), unknownValue('no quorum')), excluded);
 });
+
+test('refuses a guest that 0.4.0 has planned while it is unknown whether a tag excludes it', () => {
+  const { plannedGuest: _, ...old } = full;
+  assert.equal(
+    explainOutdatedPlan([old], config(patch({ 201: 'app', 'tag:frozen': 'never' })), unknownValue('no quorum')),
+    'cannot tell whether guests.patch.tag:frozen applies to the guest',
+  );
+});
