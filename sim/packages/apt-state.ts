@@ -13,6 +13,7 @@ export interface SimPendingPackage {
   readonly kernel: string | undefined;
   readonly source: string;
   readonly changelog: NonNullable<PackageSpec['changelog']>;
+  readonly requestsReboot: boolean;
   readonly needs: readonly string[];
   readonly breaks: readonly string[];
 }
@@ -161,6 +162,8 @@ export function toSimPendingPackage(spec: PackageSpec, installed: ReadonlyMap<st
     bytes: spec.bytes ?? 1_500_000,
     source: spec.source ?? /^proxmox-kernel-\d+\.\d+/.exec(name)?.[0] ?? name.replace(/:.*/, ''),
     changelog: spec.changelog ?? [],
+    // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
+    requestsReboot: spec.requestsReboot ?? name === 'dbus',
     needs: spec.needs ?? [],
     breaks: spec.breaks ?? [],
     kernel: /^(?:proxmox|pve)-kernel-(\d.*-pve)(?:-signed)?$/.exec(name)?.[1],

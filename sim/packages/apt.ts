@@ -226,8 +226,7 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   const kernel = getKernelOfPackage(pending.name);
   if (kernel !== undefined && !node.kernels.includes(kernel)) node.kernels.push(kernel);
   world.log.record({ type: 'package.changed', node: node.name, name: pending.name, from: pending.from, to: pending.to });
-  // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
-  if (pending.name === 'dbus' && !node.rebootRequired.includes('dbus')) node.rebootRequired.push('dbus');
+  if (pending.requestsReboot && !node.rebootRequired.includes(pending.name)) node.rebootRequired.push(pending.name);
   if (pending.name === 'corosync') world.restartCorosync(node);
   if (pending.name === 'pve-ha-manager' && !node.isPlain) world.ha.restartLrm(node);
   const exporter = findExporterByUnit(pending.name);

@@ -49,7 +49,7 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
     case 'cat':
       return argv[1] === '/boot/grub/grub.cfg' ? 0 : latencies.localMs;
     case 'grep':
-      if (argv.includes('/etc/yum.repos.d')) return 0;
+      if (argv.includes('/etc/yum.repos.d') || argv.includes('--include=*.postinst')) return 0;
       return argv[2] === '.' || argv.includes('/etc/network/interfaces') || isBackupQuery(argv) ? 0 : latencies.localMs;
     case 'find':
       return isBackupQuery(argv) || argv[1] === '/proc/drbd' ? 0 : latencies.localMs;

@@ -182,6 +182,8 @@ export interface PackageSpec {
   readonly source?: string;
   /** The CVE ids that the new changelog entry names, or what is wrong with the changelog. By default the entry names none. */
   readonly changelog?: readonly string[] | 'unreachable' | 'missing' | 'malformed' | 'huge';
+  /** True if its post-installation script creates `/run/reboot-required`. The script of dbus always does. */
+  readonly requestsReboot?: boolean;
   /** Older versions that the repository offers too. The name of a kernel image changes with its version. */
   readonly older?: readonly string[];
   /** The packages whose pending version this one depends on. */

@@ -13,6 +13,7 @@ export function simulateGrep(process: SimProcess): number {
   if (process.argv.includes('/etc/yum.repos.d')) return printRepositoryUrls(process);
   if (process.argv.includes('/etc/apt/sources.list.d')) return printAptSourceFiles(process);
   if (process.argv.includes('/etc/systemd/network')) return printLinkFileNames(process);
+  if (process.argv.includes('--include=*.postinst')) return printRebootRequestingScripts(process);
   // Simulated repositories have no signatures.
   if (process.argv.includes('--include=*InRelease')) return 1;
   const operands: string[] = [];
@@ -43,6 +44,13 @@ export function simulateGrep(process: SimProcess): number {
   }
   // Without -q, real grep also exits with 2 for an unreadable file even if there was a match.
   return failed ? 2 : matched ? 0 : 1;
+}
+
+/** The installed version of a package has the same script as its pending one. Other packages are left out, because they are not upgraded. */
+function printRebootRequestingScripts(process: SimProcess): number {
+  const packages = process.node.apt.pending.filter(({ from, requestsReboot }) => from !== undefined && requestsReboot);
+  process.out(...packages.map(({ name }) => `/var/lib/dpkg/info/${name}.postinst`));
+  return packages.length === 0 ? 1 : 0;
 }
 
 function readOneFile(process: SimProcess, path: string): ReadonlyMap<string, string> | undefined {

@@ -12,15 +12,16 @@ export function printChangelog(process: SimProcess): number {
     return process.fail(1, `E: Failed to fetch changelog:/${wanted}  Changelog unavailable for ${wanted}`);
   const { source, to, changelog } = pending;
   const freeBytes = (fileSystems['/var'] ?? fileSystems['/'])?.freeBytes ?? Number.POSITIVE_INFINITY;
-  if (!apt.fetched.has(getArchiveFileName(pending)) && freeBytes < Number(neededKib) * 1024) return changelogScriptExitCodes.noSpace;
+  const isDownloaded = apt.fetched.has(getArchiveFileName(pending));
+  if (!isDownloaded && freeBytes < Number(neededKib) * 1024) return changelogScriptExitCodes.noSpace;
   if (changelog === 'missing') return changelogScriptExitCodes.notInArchive;
-  if (changelog === 'unreachable')
+  if (changelog === 'unreachable' && !isDownloaded)
     return process.fail(1, `E: Failed to fetch http://mirror.example/${source}.deb  503  Service Unavailable`);
   const header = `${source} (${to}) stable; urgency=medium\n\n`;
   if (changelog === 'malformed') process.write('<html>\u001b[2J CVE-2026-0001</html>\n');
   else if (changelog === 'huge') process.write(header.padEnd(maxChangelogBytes, '  * Fix a bug.\n'));
   else {
-    const lines = changelog.length === 0 ? ['  * Fix a bug.'] : changelog.map((id) => `  * Fix ${id}.`);
+    const lines = changelog === 'unreachable' || changelog.length === 0 ? ['  * Fix a bug.'] : changelog.map((id) => `  * Fix ${id}.`);
     process.write(`${header}${lines.join('\n')}\n\n -- Maintainer <maintainer@example.org>  Sun, 01 Feb 2026 12:00:00 +0000\n`);
   }
   return 0;

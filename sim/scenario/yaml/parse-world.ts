@@ -7,18 +7,21 @@ import { packageSets } from '../../world/presets.ts';
 const packagesSchema = z.union([
   z.enum(Object.keys(packageSets) as [string, ...string[]]).transform((name) => packageSets[name] ?? []),
   z.array(
-    z.strictObject({
-      name: z.string(),
-      from: z.string().optional(),
-      to: z.string(),
-      origin: z.string().optional(),
-      bytes: byteSizeSchema.optional(),
-      source: z.string().optional(),
-      changelog: z.union([z.array(z.string()), z.enum(['unreachable', 'missing', 'malformed', 'huge'])]).optional(),
-      older: z.array(z.string()).optional(),
-      needs: z.array(z.string()).optional(),
-      breaks: z.array(z.string()).optional(),
-    }),
+    z
+      .strictObject({
+        name: z.string(),
+        from: z.string().optional(),
+        to: z.string(),
+        origin: z.string().optional(),
+        bytes: byteSizeSchema.optional(),
+        source: z.string().optional(),
+        changelog: z.union([z.array(z.string()), z.enum(['unreachable', 'missing', 'malformed', 'huge'])]).optional(),
+        'requests-reboot': z.boolean().optional(),
+        older: z.array(z.string()).optional(),
+        needs: z.array(z.string()).optional(),
+        breaks: z.array(z.string()).optional(),
+      })
+      .transform(toSpecFields),
   ),
 ]);
 
