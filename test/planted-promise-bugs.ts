@@ -233,6 +233,16 @@ do:
     ports: withStrayCommand({ before: migration, on: 'pve3', argv: ['qm', 'shutdown', '103'] }),
   },
   {
+    invariant: 36,
+    bug: 'a patched guest is shut down although the confirmed plan announces no restart',
+    scenario: `world: three-nodes
+due: []
+approved: shown
+guests: { 120: { kind: lxc, name: web, on: pve2, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } } }
+config: { guests: { patch: { 120: web } } }`,
+    ports: withStrayCommand({ before: /systemd-run.*--download-only/, on: 'pve2', argv: ['pct', 'shutdown', '120'] }),
+  },
+  {
     invariant: 37,
     bug: 'the list of alerts is read as empty',
     scenario: `${oneNodeDue}alertmanager: 192.0.2.9:9093

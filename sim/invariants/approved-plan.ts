@@ -1,5 +1,5 @@
 /** Compares what happened in the world with the plan that an operator confirmed or approved, in every window of the run. */
-import type { Plan } from '../../src/model/plan/plan.ts';
+import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
@@ -51,22 +51,22 @@ function wasAccepted({ journal, processes }: RunHistory, atMs: number, ...phrase
     .some(({ id, headline }) => ids.includes(id) && phrases.every((phrase) => headline.includes(phrase)));
 }
 
-/** Finds a package or a reboot that the plan lacks. `on_repository_change: continue` accepts other packages, and with them their reboots. */
+/** Finds a package or a reboot that the plan lacks. `on_repository_change: continue` accepts other packages, but no further reboot. */
 export function findUnapprovedChange(history: RunHistory): string | undefined {
   const { facts, world } = history;
   for (const command of world.log.commands) {
     if (!['upgrade', 'update-command', 'reboot'].includes(command.action)) continue;
     const plans = findBindingPlans(history, command.atMs);
-    if (plans === undefined || getConfigAt(history, command.atMs).on_repository_change === 'continue') continue;
+    if (plans === undefined) continue;
     const nodePlans = plans
       .flatMap(({ nodePlans: nodes, machines = [] }) => [...nodes, ...machines])
       .filter(({ node }) => node === command.machine);
-    const plansReboot = nodePlans.some((turn) => 'lateRestart' in turn || turn.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind)));
+    const plansReboot = nodePlans.some(announcesOwnRestart);
     const isAccepted = (phrase: string): boolean => wasAccepted(history, command.atMs, `${command.machine}: `, phrase);
     const isAdded = isAccepted('is patched too');
     if (!isAdded && (nodePlans.length === 0 || (command.action === 'reboot' && !plansReboot && !isAccepted('is rebooted'))))
       return `${describeCommand(command)}, which the approved plan does not contain`;
-    if (command.action !== 'upgrade') continue;
+    if (command.action !== 'upgrade' || getConfigAt(history, command.atMs).on_repository_change === 'continue') continue;
     const planned = nodePlans.flatMap(({ set }) => set?.changes ?? []);
     const extra = listPackagesChangedBy(command, facts).find(
       ({ name, to }) =>
@@ -79,6 +79,11 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
   return undefined;
 }
 
+/** Nearly every machine has a `lateRestart`, but its plan mentions that only if it also has `restartCauses`. */
+function announcesOwnRestart(turn: NodePlan | MachinePlan): boolean {
+  return 'restartCauses' in turn || turn.steps.some(({ kind }) => /^reboot$|:restart$/.test(kind));
+}
+
 /** dnf prints the epoch of a version even if it is zero. */
 function withoutEpoch(version: string): string {
   return version.replace(/^0:/, '');
@@ -88,8 +93,9 @@ function withoutEpoch(version: string): string {
 export function checkStoppedGuestsPlanned(history: RunHistory): string | undefined {
   for (const { vmid, atMs, what } of [...listGuestStopCommands(history), ...listIndirectGuestStops(history)]) {
     const plans = findBindingPlans(history, atMs);
-    if (plans === undefined || plans.some((plan) => listNamedGuests(plan).includes(vmid))) continue;
-    if (!wasAccepted(history, atMs, ` ${vmid} (`)) return `${what}, but the approved plan does not name it`;
+    if (plans === undefined || plans.some((plan) => listAnnouncedGuests(plan).includes(vmid))) continue;
+    if (plans.some((plan) => isPlannedRollback(plan, vmid, atMs, history))) continue;
+    if (!wasAccepted(history, atMs, ` ${vmid} (`)) return `${what}, but the approved plan does not announce that`;
   }
   return undefined;
 }
@@ -132,12 +138,22 @@ function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: str
   return isGuestArrival(event, vmid, node) || getFaultEffect(event, 'moves-guest')?.vmid === vmid;
 }
 
-function listNamedGuests({ nodePlans, machines = [] }: Plan): readonly number[] {
+/** It is not enough that the plan patches a guest or migrates it live. Plans of 0.4.0 and earlier have no `disrupts`. */
+function listAnnouncedGuests({ nodePlans, machines = [] }: Plan): readonly number[] {
   return [
-    ...nodePlans.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]),
-    ...[...nodePlans, ...machines].flatMap(({ disrupts = [] }) => disrupts),
-    ...machines.flatMap(({ steps }) =>
-      steps.flatMap(({ guest, dependants = [] }) => [...(guest === undefined ? [] : [guest]), ...dependants]),
+    ...nodePlans.flatMap(({ disrupts, guests }): readonly { readonly vmid: number }[] => disrupts ?? guests),
+    ...machines.flatMap(
+      ({ disrupts, steps }): readonly { readonly vmid: number }[] => disrupts ?? steps.flatMap(({ dependants = [] }) => dependants),
     ),
+    ...machines.filter(announcesOwnRestart).flatMap(({ steps }) => steps.flatMap(({ guest }) => guest ?? [])),
   ].map(({ vmid }) => vmid);
+}
+
+/** A plan that takes a snapshot of a guest thereby announces that the guest is stopped if it has to be rolled back. */
+function isPlannedRollback({ machines = [] }: Plan, vmid: number, atMs: number, { journal }: RunHistory): boolean {
+  const turn = machines.find(({ steps }) => steps.some(({ kind, guest }) => kind.endsWith(':snapshot') && guest?.vmid === vmid));
+  return (
+    turn !== undefined &&
+    journal.some(({ atMs: plannedMs, event }) => plannedMs <= atMs && event.type === 'steps.planned' && event.wave === `undo:${turn.node}`)
+  );
 }

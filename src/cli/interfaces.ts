@@ -2,7 +2,7 @@
 import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterResources } from '../model/cluster/cluster-resources.ts';
-import type { RunTrigger } from '../gates/admission.ts';
+import type { RunTrigger, StoredPlanApproval } from '../gates/admission.ts';
 import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
@@ -159,6 +159,8 @@ export interface CliActions {
   readSavedPlan(digest: string): Promise<Plan | undefined>;
   /** Returns the stored approval of a plan for the timer, if there is one. */
   readApproval(): Promise<PlanApproval | undefined>;
+  /** Returns that approval as the admission gate reads it, with the plan that was approved. */
+  readApprovedPlan(): Promise<StoredPlanApproval | undefined>;
   /** Returns the targets to which the approved plan limits the next scheduled run, if it does. */
   readApprovedTargets(): Promise<readonly string[] | undefined>;
   /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */

@@ -9,7 +9,13 @@ import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { ClusterHold } from '../model/cluster/hold.ts';
 import { describePauseWaitCondition, type PauseCode } from '../model/run/pause.ts';
-import { describePlanDifferences, plansDifferOnlyInPackages, computePlanDigest, referenceMatchesPlan } from '../model/plan/plan-facts.ts';
+import {
+  describePlanDifferences,
+  plansDifferOnlyInPackages,
+  computePlanDigest,
+  limitPlanToReference,
+  referenceMatchesPlan,
+} from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
@@ -131,6 +137,17 @@ export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
   if (triggerRequiresPlanApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
     return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
   return { kind: 'admit' };
+}
+
+/** Returns the plan that an admitted run executes. If the run needs a confirmed or approved plan, it restarts no more than that announced. */
+export function limitAdmittedPlan(
+  plan: Plan,
+  { trigger, config, run, approval, requestedPlan }: Pick<RunAdmissionRequest, 'trigger' | 'config' | 'run' | 'approval' | 'requestedPlan'>,
+): Plan {
+  const origin = getOriginalRunTrigger(trigger, run);
+  if (origin.kind === 'operator' && origin.plan !== undefined)
+    return limitPlanToReference({ digest: origin.plan, plan: requestedPlan }, plan);
+  return triggerRequiresPlanApproval(origin, config) ? limitPlanToReference(approval, plan) : plan;
 }
 
 /** Someone may be working on a drained node, so only `proxroll undrain` of that node or a cancellation may end its maintenance. */

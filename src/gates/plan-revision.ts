@@ -8,7 +8,8 @@ import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { diffPackageSets, emptyPackageSet, isPackageSubset } from '../model/packages/package-set.ts';
 import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
 import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
-import { getStepKindWithoutStage, listPlannedCephRestarts } from '../model/plan/step.ts';
+import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
+import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
 import { describePlannedHook, type HookPhase, type PlannedHook } from '../model/run/hook.ts';
@@ -114,14 +115,17 @@ function listAddedActions(old: Turn, turn: Turn): readonly Pick<PlanWidening, 'w
   // A reboot restarts all of the node's Ceph daemons, so restarting only some of them is less than was admitted.
   const daemons = restartsMachine(old) ? [] : listCephDaemons(turn).filter((daemon) => !listCephDaemons(old).includes(daemon));
   return [
-    ...(restartsMachine(turn) && !restartsMachine(old) ? [{ what: 'is rebooted' }] : []),
+    ...(restartsMachine(turn) && !restartsMachine(old)
+      ? [{ what: findOwnRestart(turn)?.certainty === 'certain' ? 'is rebooted' : 'may be restarted' }]
+      : []),
     ...daemons.map((daemon) => ({ what: `restarts the Ceph daemon ${daemon}` })),
     ...(isNewCommand ? [{ what: `runs the update command ${command.summary}`, identity: command.sha256 }] : []),
   ];
 }
 
-function restartsMachine({ steps }: Turn): boolean {
-  return steps.some(({ kind }) => ['reboot', 'restart'].includes(getStepKindWithoutStage(kind)));
+/** A restart that was announced as possible covers the same restart once it is certain. */
+function restartsMachine(turn: Turn): boolean {
+  return findOwnRestart(turn) !== undefined;
 }
 
 function listCephDaemons({ steps }: Turn): readonly string[] {

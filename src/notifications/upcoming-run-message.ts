@@ -3,11 +3,11 @@ import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
-import { getStepKindWithoutStage } from '../model/plan/step.ts';
+import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
-import { toNotificationFacts, type NameValuePair } from './message-facts.ts';
+import { buildFullAndBriefNotificationFacts, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
@@ -18,6 +18,8 @@ export interface PlanApprovalStatus {
   readonly approval?: { readonly digest: string; readonly by?: string | undefined; readonly atMs: number };
   /** Describes how this plan differs from the approved one, if the approval does not cover it. */
   readonly difference?: string;
+  /** If the approval covers this plan: the plan as the timer will execute it, without the restarts that the approved one lacks. */
+  readonly admittedPlan?: Plan;
 }
 
 export interface UpcomingRun {
@@ -43,7 +45,18 @@ export function buildUpcomingRunNotification(
   const blocker = findings.find(isBlockingFinding);
   const skip: NameValuePair = ['to skip it', `proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
   const kernels = listKernelFacts(plan, findings);
-  const lines = [...listPlanFacts(plan, earlier), ...kernels, skip];
+  // Mail names every machine that is interrupted, whereas chat services limit the length of a field.
+  const buildFacts = (before: readonly NameValuePair[], after: readonly NameValuePair[]) => {
+    const list = (formatNames: NameListFormatter) => [
+      ...before,
+      ...listInterruptionFacts(approval?.admittedPlan ?? plan, earlier, formatNames),
+      ...kernels,
+      ...after,
+      skip,
+    ];
+    return buildFullAndBriefNotificationFacts(list(formatAllNames), list(formatTruncatedList));
+  };
+  const order = describeOrder(plan);
   if (isEmptyPlan(plan))
     return {
       ...base,
@@ -67,11 +80,10 @@ export function buildUpcomingRunNotification(
       outcome: `will not start on ${when}: ${blocker.headline}`,
       text: '',
       code: blocker.check,
-      facts: toNotificationFacts(['blocked by', advice], ...lines),
+      ...buildFacts([['blocked by', advice], order], []),
     };
   }
-  if (approval === undefined)
-    return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', facts: toNotificationFacts(...lines) };
+  if (approval === undefined) return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', ...buildFacts([order], []) };
   const { approval: approvedPlan, difference } = approval;
   const approved =
     approvedPlan === undefined
@@ -83,7 +95,7 @@ export function buildUpcomingRunNotification(
       severity: 'info',
       outcome: `approved for ${what}`,
       text: `This plan was ${approved}.`,
-      facts: toNotificationFacts(...kernels, skip),
+      ...buildFacts([], []),
     };
   return {
     ...base,
@@ -91,30 +103,34 @@ export function buildUpcomingRunNotification(
     outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
     text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
-    facts: toNotificationFacts(
-      ...listPlanFacts(plan, earlier),
-      ...kernels,
-      ['to approve it', `proxroll approve ${computePlanDigest(plan)}`],
-      skip,
-    ),
+    ...buildFacts([order], [['to approve it', `proxroll approve ${computePlanDigest(plan)}`]]),
   };
 }
 
-function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly NameValuePair[] {
-  const { nodePlans, machines = [] } = plan;
-  const skipped = plan.skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
-  const restarted = machines.filter(({ steps }) =>
-    steps.some(({ kind, guest }) => getStepKindWithoutStage(kind) === 'restart' && guest === undefined),
-  );
-  const reboots = [...nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0), ...restarted].map(({ node }) => node);
+function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): NameValuePair {
+  const skipped = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
   const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
-    [
-      `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
-      `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
-    ],
-    ['reboots', reboots.length === 0 ? 'none expected' : formatTruncatedList(reboots)],
-    ['guests down', formatExpectedDowntime(plan, earlierRuns)],
+    `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
+    `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
+  ];
+}
+
+type NameListFormatter = (names: readonly string[]) => string;
+
+function formatAllNames(names: readonly string[]): string {
+  return names.join(', ');
+}
+
+function listInterruptionFacts(plan: Plan, earlierRuns: readonly RunState[], formatNames: NameListFormatter): readonly NameValuePair[] {
+  const reboots = listPlannedInterruptions(plan).filter(({ kind }) => kind !== 'guest');
+  const describe = (wanted: PlannedInterruption['certainty'], suffix: string) => {
+    const titles = reboots.filter(({ certainty }) => certainty === wanted).map(({ title }) => title);
+    return titles.length === 0 ? [] : [`${formatNames(titles)}${suffix}`];
+  };
+  return [
+    ['reboots', [...describe('certain', ''), ...describe('possible', ' may restart')].join('; ') || 'none expected'],
+    ['guests down', formatExpectedDowntime(plan, earlierRuns, formatNames)],
   ];
 }
 
@@ -138,10 +154,14 @@ function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]):
 const maxSeriesFacts = 8;
 
 /** Describes which guests the plan interrupts, and for how long. */
-export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunState[]): string {
+export function formatExpectedDowntime(
+  plan: Plan,
+  earlierRuns: readonly RunState[],
+  formatNames: NameListFormatter = formatAllNames,
+): string {
   const titles = new Map<string, string[]>();
   for (const { title, for: time } of estimateGuestDowntimes(plan, earlierRuns)) {
-    const labels = { restart: 'briefly', unknown: 'for several minutes' };
+    const labels = { restart: 'briefly', possible: 'may restart', unknown: 'for several minutes' };
     const duration = typeof time === 'string' ? labels[time] : `for about ${formatRoundedMinutes(time)}`;
     titles.set(duration, [...(titles.get(duration) ?? []), title]);
   }
@@ -149,7 +169,7 @@ export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunStat
   const undecided = plan.nodePlans.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
     ? ['other guests may also have downtime, which is decided just before their node reboots']
     : [];
-  return [...[...titles].map(([duration, names]) => `${formatTruncatedList(names)} ${duration}`), ...undecided].join('; ') || 'none';
+  return [...[...titles].map(([duration, names]) => `${formatNames(names)} ${duration}`), ...undecided].join('; ') || 'none';
 }
 
 /**

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   admitRun,
+  limitAdmittedPlan,
   mayIgnoreMaintenanceWindows,
   getOriginalRunTrigger,
   type RunAdmissionRequest,
@@ -9,7 +10,7 @@ import {
   type RunStartWaitProgress,
 } from '../../src/gates/admission.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
-import { buildNodeStep, buildTestNodePlan, buildPackageSet, buildTestPlan } from '../plan-builders.ts';
+import { buildNodeStep, buildTestMachinePlan, buildTestNodePlan, buildPackageSet, buildTestPlan } from '../plan-builders.ts';
 
 const minuteMs = 60_000;
 const timer = { kind: 'timer' } as const;
@@ -213,3 +214,17 @@ for (const [title, trigger, run, expected] of [
   test(`${expected ? 'ignores' : 'enforces'} the maintenance windows for ${title}`, () => {
     assert.equal(mayIgnoreMaintenanceWindows(trigger, run), expected);
   });
+
+const quiet = buildTestPlan({ machines: [buildTestMachinePlan()] });
+const mayRestart = buildTestPlan({ machines: [buildTestMachinePlan({ restartCauses: [{ kind: 'update-command', packages: [] }] })] });
+
+for (const [title, request, expected] of [
+  ['a timer whose approval lacks it', { trigger: timer, config: approvedPlans, approval: { digest, plan: quiet } }, quiet],
+  ['a timer whose approval has it', { trigger: timer, config: approvedPlans, approval: { digest, plan: mayRestart } }, mayRestart],
+  ['a timer that needs no approval', { trigger: timer, config: anyPlan, approval: { digest, plan: quiet } }, mayRestart],
+  ['an operator whose plan lacks it', { trigger: { ...operator, plan: digest }, config: anyPlan, requestedPlan: quiet }, quiet],
+  ['an operator whose plan has it', { trigger: { ...operator, plan: digest }, config: anyPlan, requestedPlan: mayRestart }, mayRestart],
+  ['an operator who names no plan', { trigger: operator, config: approvedPlans, approval: { digest, plan: quiet } }, mayRestart],
+] as const)
+  test(`${expected === quiet ? 'removes' : 'keeps'} a possible restart for ${title}`, () =>
+    assert.deepEqual(limitAdmittedPlan(mayRestart, request), expected));

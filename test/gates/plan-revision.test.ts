@@ -28,6 +28,7 @@ const command = (sha256: string) =>
   ({ ...buildMachineStep('guests:update-app'), updateCommand: { sha256, summary: 'update' } }) as MachinePlan['steps'][0];
 const upgrade = buildNodeStep('upgrade');
 const reboot = buildNodeStep('reboot');
+const mayRestart = machine({ restartCauses: [{ kind: 'security-fix', packages: ['libssl3t64'] }] });
 const rebooting = node({ steps: [upgrade, reboot] });
 const newerNano = node({ set: buildPackageSet({ changes: [{ name: 'nano', from: '8.4-1', to: '8.4-3', origin: 'Debian' }] }) });
 const noPackages = node({ set: buildPackageSet({ changes: [] }) });
@@ -56,6 +57,7 @@ for (const [title, admitted, revised] of [
   ['fewer Ceph restarts', node({ steps: [ceph('1', '2')] }), node({ steps: [ceph('2')] })],
   ['the same update command', machine({ steps: [buildMachineStep('guests:look'), command('a')] }), machine({ steps: [command('a')] })],
   ['a machine that is no longer patched', machine(), node()],
+  ['a possible restart that has become certain', mayRestart, machine({ steps: [buildMachineStep('guests:restart')] })],
   ['a removed hook', hooks({}), node()],
   ['a hook that applies to fewer machines', hooks({ name: 'other' }, { subjects: ['pve1', 'pve2'] }), hooks({})],
   ['a hook that has lost a command', hooks({}), buildTestPlan({ hooks: [{ name: 'pool', after: ['/bin/in'], subjects: ['pve2'] }] })],
@@ -69,6 +71,7 @@ for (const [admitted, revised, subject, what] of [
   [node({ disrupts: [guest('restart')] }), node({ disrupts: [guest('stop')] }), 'pve2', 'shuts down ct 101'],
   [machine(), machine({ disrupts: [guest('stop')] }), 'ct 201 (dns)', 'shuts down ct 101'],
   [node({ steps: [ceph('1')] }), node({ steps: [ceph('1', '2')] }), 'pve2', 'restarts the Ceph daemon osd.2'],
+  [machine(), mayRestart, 'ct 201 (dns)', 'may be restarted'],
   [node(), machine(), 'ct 201 (dns)', 'is patched too'],
   [machine(), machine({ steps: [command('a')] }), 'ct 201 (dns)', 'runs the update command update'],
   [machine({ steps: [command('a')] }), machine({ steps: [command('b')] }), 'ct 201 (dns)', 'runs the update command update'],

@@ -13,6 +13,10 @@ const guests: readonly GuestEvacuation[] = [
   { vmid: 108, title: 'vm 108 (license)', method: 'shutdown' },
   { vmid: 200, title: 'ct 200 (web)', method: 'restart-migration', restarts: true },
 ];
+const disrupts = [
+  { vmid: 108, title: 'vm 108 (license)', effect: 'stop' },
+  { vmid: 200, title: 'ct 200 (web)', effect: 'restart' },
+] as const;
 const steps = (['drain', 'upgrade', 'stop-guests', 'reboot', 'rejoin', 'return'] as const).map((kind) => step('pve2', kind));
 const ofAGuest = (word: string) => ({
   ...{ id: `guests/ct 200 (web)/${word}`, kind: `guests:${word}` as const, node: 'ct 200 (web)', why: '', awaited: '' },
@@ -20,7 +24,7 @@ const ofAGuest = (word: string) => ({
 });
 const coming: Plan = {
   ...plan,
-  nodePlans: [track('pve2', { guests, steps })],
+  nodePlans: [track('pve2', { guests, steps, disrupts })],
   machines: [{ stage: 'guests', node: 'ct 200 (web)', plannedWork: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
   skippedMachines: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
 };
@@ -31,6 +35,13 @@ const reported = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPl
 test('names each interrupted guest once, with its downtime if it was ever measured', () => {
   assert.match(reported([]), /^guests down: vm 108 \(license\) for several minutes; ct 200 \(web\) briefly$/m);
   assert.match(reported([toRunState(untilFinished)]), /^guests down: vm 108 \(license\) for about \d+ min; ct 200 \(web\) briefly$/m);
+});
+
+test('names a canary that is restarted although it migrates live', () => {
+  const nodePlans = [track('pve2', { guests, steps, disrupts: [{ vmid: 101, title: 'vm 101 (db)', effect: 'restart' }] })];
+  const upcoming = { startsMs: beganAtMs, plan: { ...plan, nodePlans }, findings: [], earlier: [] };
+  const text = formatPlainTextBody(buildUpcomingRunNotification({ cluster: 'homelab', host: 'pve1' }, 0, upcoming));
+  assert.match(text, /^guests down: vm 101 \(db\) briefly$/m);
 });
 
 test('lists machines in order and names the excluded ones', () => {

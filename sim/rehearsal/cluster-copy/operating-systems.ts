@@ -9,7 +9,8 @@ import {
   type MachineConfig,
 } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { isSkippedAsUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
+import { isSkippedAsUpToDate, type MachinePlan, type Plan, type RestartCause } from '../../../src/model/plan/plan.ts';
+import { stripArchitecture } from '../../../src/model/packages/package-set.ts';
 import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import { specToSelectableGuest } from '../selectable-guest.ts';
 import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
@@ -49,6 +50,8 @@ function buildOsSpec(machinePlan: MachinePlan | undefined, kind: MachineConfig['
   const stepKinds = machinePlan?.steps.map((step) => getStepKindWithoutStage(step.kind)) ?? [];
   const isApt = stepKinds.every((word) => !/^(dnf|apk)-/.test(word));
   const servesFiles = kind !== 'pbs' && stepKinds.includes('close');
+  const hasRestartCause = (wanted: RestartCause['kind'], name: string): boolean =>
+    machinePlan?.restartCauses?.some((cause) => cause.kind === wanted && cause.packages.includes(stripArchitecture(name))) === true;
   return {
     ...(kind === 'linux' ? {} : { product: kind }),
     ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
@@ -59,6 +62,8 @@ function buildOsSpec(machinePlan: MachinePlan | undefined, kind: MachineConfig['
       to,
       origin,
       ...(namesCves === true ? { changelog: placeholderCveIds } : {}),
+      ...(hasRestartCause('unread-changelog', name) ? { changelog: 'unreachable' as const } : {}),
+      ...(hasRestartCause('reboot-request', name) ? { requestsReboot: true } : {}),
     })),
     ...(isApt && stepKinds.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
   };

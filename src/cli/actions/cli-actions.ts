@@ -8,7 +8,7 @@ import { proxrollServiceStateQuery, startProxrollService, disableWebUi } from '.
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { readApproval, readApprovedTargets, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
+import { readApproval, readApprovedPlan, readApprovedTargets, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
 import { fetchPlanChangelogs } from '../../engine/planning/changelogs.ts';
 import {
   readPendingPauseOrCancel,
@@ -124,6 +124,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
     readSavedPlan: (digest) => findPlanByDigest(store, digest),
     readApproval: () => readApproval(store),
+    readApprovedPlan: () => readApprovedPlan(store),
     readApprovedTargets: () => readApprovedTargets(store, runtime.config),
     approve: (digest) =>
       digest === undefined ? deleteApproval(store) : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller }) }),

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import type { Config } from '../../config/schema.ts';
 import { isPlanApproved, triggerRequiresPlanApproval } from '../../gates/admission.ts';
-import { omitUndefined } from '../../model/omit-undefined.ts';
-import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { describePlanDifferences, computePlanDigest, limitPlanToReference } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -102,10 +101,9 @@ export async function getPlanApprovalStatus(
   config: Pick<Config, 'on_repository_change'>,
   plan: Plan,
 ): Promise<PlanApprovalStatus> {
-  const approval = await actions.readApproval();
-  if (approval === undefined) return {};
-  const stored = { digest: approval.digest, ...omitUndefined({ plan: await actions.readSavedPlan(approval.digest) }) };
+  const [approval, stored] = [await actions.readApproval(), await actions.readApprovedPlan()];
+  if (approval === undefined || stored === undefined) return {};
   return isPlanApproved(plan, stored, config)
-    ? { approval }
-    : { approval, difference: describePlanDifferences(stored.digest, stored.plan, plan) };
+    ? { approval, admittedPlan: limitPlanToReference(stored, plan) }
+    : { approval, difference: describePlanDifferences(approval.digest, stored.plan, plan) };
 }

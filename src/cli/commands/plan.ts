@@ -4,6 +4,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
 import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
@@ -77,6 +78,7 @@ async function showPlan(
       blocked,
       findings: sortFindingsBySeverity(findings),
       plan,
+      interruptions: listPlannedInterruptions(plan),
       ...omitUndefined({ changes: changelogs }),
     });
   else {

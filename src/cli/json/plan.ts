@@ -1,7 +1,15 @@
 /** Describes the JSON of a plan. */
 import { z } from 'zod';
 import { evacuationMethods } from '../../model/guests/evacuation-method.ts';
-import type { MachinePlan, NodePlan, Plan, SkippedMachine } from '../../model/plan/plan.ts';
+import {
+  restartCauseKinds,
+  type MachinePlan,
+  type NodePlan,
+  type Plan,
+  type RestartCause,
+  type SkippedMachine,
+} from '../../model/plan/plan.ts';
+import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import type { MachineStep, Step } from '../../model/plan/step.ts';
 import type { RunTargets, TargetMachine } from '../../model/plan/targets.ts';
 import {
@@ -79,6 +87,26 @@ const nodePlan = object<NodePlan>({
   note: noteField,
 });
 
+const restartCause = object<RestartCause>({
+  kind: [oneOf(...restartCauseKinds), 'What can need the restart. `unforeseen` marks a restart that a run has added to its plan.'],
+  packages: [texts, 'The packages concerned.'],
+});
+
+export const plannedInterruptions = list(
+  named(
+    'PlannedInterruption',
+    'A restart, shutdown or reboot that a plan announces.',
+    object<PlannedInterruption>({
+      title: [machineTitle, 'The name in plans and logs.'],
+      kind: [oneOf('node', 'guest', 'machine'), 'What is interrupted.'],
+      vmid: [optional(number), "A guest's VMID."],
+      turn: [text, 'The node or machine whose update causes it.'],
+      effect: [oneOf('restart', 'stop'), '`stop` lasts until that node or machine is back.'],
+      certainty: [oneOf('certain', 'possible'), 'A `possible` restart happens only if the upgrade turns out to need it.'],
+    }),
+  ),
+);
+
 const machinePlan = object<MachinePlan>({
   stage: [text, 'The stage, such as `guests`.'],
   node: machineField,
@@ -90,6 +118,7 @@ const machinePlan = object<MachinePlan>({
   beforeNodes: [flag, 'True if the guest is upgraded before the nodes, because patching its node restarts it anyway.'],
   precheck: [optional(step), 'The check that follows such an early upgrade.'],
   lateRestart: [optional(step), 'The restart that is added if the upgrade turns out to need one.'],
+  restartCauses: [optional(list(restartCause)), 'What can make that restart necessary. Without this, a bound run does not perform it.'],
   alone: [flag, 'True if no other machine is patched at the same time.'],
   hasHooks: [flag, 'True if hooks run for this machine.'],
   note: noteField,

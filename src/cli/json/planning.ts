@@ -2,13 +2,14 @@
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
 import type { PlanDifference } from '../../model/plan/plan-facts.ts';
 import type { Plan, SkippedMachine } from '../../model/plan/plan.ts';
+import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
 import { findingsField } from './findings.ts';
 import { boolean, list, named, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
 import { machineTitle } from './machines.ts';
 import { packageChangeFields, queryResult } from './packages.ts';
-import { plan, skippedMachines, targetsField } from './plan.ts';
+import { plan, skippedMachines, targetsField, plannedInterruptions } from './plan.ts';
 
 interface CheckResult {
   readonly blocked: boolean;
@@ -57,10 +58,18 @@ const changeWithChangelog = object<PackageChangeWithChangelog>({
 export const planOutput = named(
   'PlanResult',
   'The plan of the next run.',
-  object<CheckResult & { readonly digest: string; readonly plan: Plan; readonly changes?: readonly PackageChangeWithChangelog[] }>({
+  object<
+    CheckResult & {
+      readonly digest: string;
+      readonly plan: Plan;
+      readonly interruptions: readonly PlannedInterruption[];
+      readonly changes?: readonly PackageChangeWithChangelog[];
+    }
+  >({
     digest: [text, "The plan's id, for `run --plan` and `approve`."],
     ...checkFields,
     plan: [plan, 'What the run would do.'],
+    interruptions: [plannedInterruptions, 'What the run would interrupt, in the order of its turns.'],
     changes: [optional(list(changeWithChangelog)), 'With `--changes`: the updates and their changelogs.'],
   }),
 );

@@ -126,6 +126,19 @@ export function packagesOwningFilesQuery(paths: readonly string[]): Query<readon
   );
 }
 
+/**
+ * Lists the installed packages whose post-installation script mentions `/run/reboot-required` or Ubuntu's `notify-reboot-required`. Their
+ * next version is likely to request a reboot too. grep exits with 1 if there is none. Source: dbus.postinst, seen with Debian 12.
+ */
+export const rebootRequestingPackagesQuery: Query<readonly string[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.dpkg, 'grep', '-rl', '--include=*.postinst', 'reboot-required', '/var/lib/dpkg/info'),
+  ({ exitCode, stdout }, source, fail) => {
+    if (exitCode > 1) throw fail();
+    const pattern = /^\/var\/lib\/dpkg\/info\/([a-z0-9][a-z0-9.+-]*)(?::[a-z0-9-]+)?\.postinst$/;
+    return nonEmptyLines(stdout).map((line) => matchOutputOrThrow(line, pattern, 'a list of scripts', source)[0]);
+  },
+);
+
 /** Maps a package name without architecture to the time of its last installation or upgrade, in seconds since the epoch. */
 export type PackageInstallTimes = Readonly<Record<string, number>>;
 

@@ -26,6 +26,12 @@ const retentionMs = 30 * 24 * 3_600_000;
 /** Limits the size of the cache file, in case a machine returns changelogs with an implausible number of CVEs. */
 const maxCveIdsPerMachine = 50_000;
 
+/**
+ * Planning does not retry a failed changelog download for this long. A run inspects each machine many times, and retrying each time would
+ * delay the run and could change its plan.
+ */
+export const planningRetryAfterMs = 6 * 3_600_000;
+
 /** Returns the cached CVE ids for these package updates, without contacting the machine. */
 export async function readCachedCves(
   store: StateStore,
@@ -70,7 +76,7 @@ export async function fetchPendingCves(
   if (!facts.known) {
     const missing = changes.filter((change) => !covered.has(getPackageChangeKey(change)));
     const updates = groupChangesBySource(missing, { available: [], installed: new Map(), runningKernel });
-    return [...usable, ...updates.map((update) => ({ ...update, cves: facts, readAtMs: nowMs }))];
+    return [...usable, ...updates.map((update) => ({ ...update, cves: facts, readAtMs: nowMs, isTransient: true as const }))];
   }
   const fetchEntry = async (update: SourceUpdate): Promise<CachedChangelog> => {
     const entry = { ...update, readAtMs: nowMs, ...(update.isKernel === true ? omitUndefined({ runningKernel }) : {}) };

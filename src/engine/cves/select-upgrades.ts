@@ -14,15 +14,9 @@ import {
 } from '../../model/packages/package-set.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import type { Ports } from '../../ports/ports.ts';
-import { fetchPendingCves, readCachedCves } from './pending-cves.ts';
+import { fetchPendingCves, planningRetryAfterMs, readCachedCves } from './pending-cves.ts';
 import { copyWithholding } from '../../model/packages/withheld.ts';
 import { getPackageChangeKey, indexByPackageChange } from '../../model/cves/source-updates.ts';
-
-/**
- * A failed changelog download is not retried for this long. A run inspects each machine many times, and retrying each time would delay the
- * run and could change its plan.
- */
-const retryAfterMs = 6 * 3_600_000;
 
 async function addCvesOfWithheldUpdates(set: PackageSet, machine: string, store: Ports['store']): Promise<PackageSet> {
   if (set.withheld === undefined) return set;
@@ -52,7 +46,7 @@ export async function selectAptUpgrades(
     return knownValue(markChangesNamingCves(available, await readCachedCves(ports.store, hostShell.host.name, changes)));
   // A Proxmox kernel is selected anyway, but the report names its CVEs.
   const toRead = changes.filter((change) => !isSecurityUpdate(change) || isProxmoxKernelPackage(change.name));
-  const updates = await fetchPendingCves(hostShell, toRead, ports, retryAfterMs);
+  const updates = await fetchPendingCves(hostShell, toRead, ports, planningRetryAfterMs);
   const chosen = selectSecurityUpdates(markChangesNamingCves(available, updates), upgrade_also);
   const [selected] =
     chosen.length === 0

@@ -38,6 +38,7 @@ import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hoo
 import { endAllDisruptions } from '../safety/disruptions.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import { isRunBoundToPlan } from '../../gates/plan-revision.ts';
+import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
 import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../planning/admit-revision.ts';
 import { withDisruptedGuests } from '../planning/disrupted-guests.ts';
@@ -212,7 +213,7 @@ function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
 
 /**
  * Plans the guests and machines that the run has not begun again, because their updates may be days newer than the plan. A run that is bound
- * to its plan takes on no further machine.
+ * to its plan takes on no further machine, and no further possible restart.
  *
  * @throws PauseError if the new plans are not admitted.
  */
@@ -249,7 +250,8 @@ async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
     cluster,
     context.runtime,
   );
-  await admitRevisedPlan(addHooks(revised, hooks), context);
+  const limited = isRunBoundToPlan(state, config) ? limitPossibleRestarts(revised, plan) : revised;
+  await admitRevisedPlan(addHooks(limited, hooks), context);
 }
 
 /** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */

@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import { restoreLegacyRestartCauses } from '../../model/plan/possible-restarts.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import type { Config } from '../../config/schema.ts';
@@ -31,11 +33,20 @@ async function readApprovalFile(store: StateStore): Promise<PlanApproval | undef
   }
 }
 
+/**
+ * Returns the plan that was approved. The digests of release 0.5.0 did not cover possible restarts, so a plan that it saved again after the
+ * approval may announce some that the approver has never seen.
+ */
+async function findApprovedPlan(store: StateStore, { digest, atMs }: PlanApproval): Promise<Plan | undefined> {
+  const plan = await findPlanByDigest(store, digest);
+  return plan !== undefined && plan.takenAtMs <= atMs ? restoreLegacyRestartCauses(plan) : plan;
+}
+
 /** Returns the stored approval. Its digest is recomputed from the saved plan, because an earlier release may have hashed it differently. */
 export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
   const approval = await readApprovalFile(store);
   if (approval === undefined) return undefined;
-  const plan = await findPlanByDigest(store, approval.digest);
+  const plan = await findApprovedPlan(store, approval);
   return plan === undefined ? approval : { ...approval, digest: computePlanDigest(plan) };
 }
 
@@ -44,7 +55,7 @@ export async function readApprovedPlan(store: StateStore): Promise<StoredPlanApp
   const approval = await readApprovalFile(store);
   return approval === undefined
     ? undefined
-    : { digest: approval.digest, ...omitUndefined({ plan: await findPlanByDigest(store, approval.digest) }) };
+    : { digest: approval.digest, ...omitUndefined({ plan: await findApprovedPlan(store, approval) }) };
 }
 
 /** Returns the targets of the approved plan, if it has any. They limit the next scheduled run, unless that run needs no approval. */

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import {
   admitRun,
   getOriginalRunTrigger,
+  limitAdmittedPlan,
   triggerRequiresPlanApproval,
   type RunTrigger,
   type RunAdmissionVerdict,
@@ -51,16 +52,18 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) });
   const [hold, approval] = [await readClusterHoldForScheduledRun(trigger, runtime), await readApprovedPlan(ports.store)];
   const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
-  const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval, requestedPlan });
+  const request = { trigger, config, hold, run: state, findings, plan, approval, requestedPlan };
+  const verdict = admitRun(request);
   if (verdict.kind !== 'admit') {
     await savePlanByDigest(ports.store, plan);
     if (verdict.kind === 'plan-changed') throw await createPlanChangedPause(verdict.requested, plan, context);
     assert(verdict.kind === 'blocked' || verdict.kind === 'held', `the admission gate answered ${verdict.kind} to a complete request`);
     throw new RunStartRefusedError(verdict);
   }
+  const admitted = limitAdmittedPlan(plan, request);
   await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(cluster, clusterStateLayout));
-  await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(plan, planLayout));
-  await context.record({ type: 'plan.made', plan, findings });
+  await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(admitted, planLayout));
+  await context.record({ type: 'plan.made', plan: admitted, findings });
   if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
 }
 

@@ -25,6 +25,8 @@ import {
 import { describePlannedHook } from '../run/hook.ts';
 import { addHookCommandHashes, identifyHookCommand } from '../run/hook-secrets.ts';
 import { withholdingTexts } from '../packages/rejection-text.ts';
+import { findOwnRestart } from './planned-interruptions.ts';
+import { describeRestartCauses, limitPossibleRestarts } from './possible-restarts.ts';
 import { describeTargets } from './targets.ts';
 
 interface PlanFact {
@@ -115,13 +117,17 @@ function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFa
  * identifies the certificate and the steps show whether it is renewed.
  */
 function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
-  const { steps, plannedWork, set } = machinePlan;
+  const { steps, plannedWork, set, restartCauses = [] } = machinePlan;
   const { device, exporter } = steps[0] ?? {};
   return [
     createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind))),
     ...(device === undefined ? [] : listDeviceFacts(device, plannedWork)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
     ...listDisruptedGuests(machinePlan).map((guest) => ({ data: ['dependant', guest.title], what: describeGuestDisruption(guest) })),
+    // The causes are not hashed, because they depend on which changelogs have been read.
+    ...(findOwnRestart(machinePlan)?.certainty === 'possible'
+      ? [{ data: ['may-restart'], what: `may restart ${describeRestartCauses(restartCauses)}`, followsUpdates: true as const }]
+      : []),
     ...steps.flatMap(listUpdateCommandFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),
   ];
@@ -185,13 +191,22 @@ export interface PlanDigestReference {
 }
 
 /**
- * Checks whether the reference identifies this plan. Releases up to 0.3.0 computed digests differently, so if the digests differ, the
- * digest of the referenced saved plan is recomputed and compared.
+ * Returns what the reference allows of this plan: the plan without the possible restarts that the referenced plan did not announce. Leaving
+ * such a restart as remaining work is better than refusing the updates too.
+ */
+export function limitPlanToReference(reference: PlanDigestReference | undefined, plan: Plan): Plan {
+  return reference?.digest === computePlanDigest(plan) ? plan : limitPossibleRestarts(plan, reference?.plan);
+}
+
+/**
+ * Checks whether the reference identifies this plan, apart from possible restarts, which `limitPlanToReference` settles. Releases up to 0.3.0
+ * computed digests differently, so if the digests differ, the digest of the referenced saved plan is recomputed and compared.
  */
 export function referenceMatchesPlan(reference: PlanDigestReference, plan: Plan): boolean {
-  if (reference.digest === computePlanDigest(plan)) return true;
+  if (reference.digest === computePlanDigest(limitPlanToReference(reference, plan))) return true;
   // Release 0.4.0 saved the commands of hooks with secrets that are masked now.
-  const hashPlan = (one: Plan) => computePlanDigest({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
+  const hashPlan = (one: Plan) =>
+    computePlanDigest({ ...limitPossibleRestarts(one, undefined), hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
   return reference.plan !== undefined && hashPlan(reference.plan) === hashPlan(plan);
 }
 

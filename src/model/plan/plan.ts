@@ -70,6 +70,11 @@ export interface MachinePlan {
    * allowed.
    */
   readonly lateRestart?: MachineStep;
+  /**
+   * What can make that restart necessary. If this is missing, the plan does not announce the restart, and a run that is bound to the plan
+   * leaves it as remaining work.
+   */
+  readonly restartCauses?: readonly RestartCause[];
   /** True if this machine must not be patched in parallel with another machine, because other machines depend on it or it has hooks. */
   readonly alone?: true;
   readonly hasHooks?: true;
@@ -78,6 +83,14 @@ export interface MachinePlan {
   readonly set?: PackageSet;
   /** A remark for the user, such as why the machine has this position in the order. */
   readonly note?: string;
+}
+
+export const restartCauseKinds = ['security-fix', 'unread-changelog', 'reboot-request', 'update-command', 'unforeseen'] as const;
+
+export interface RestartCause {
+  /** `unforeseen` appears only in the revised plan of a run that is not bound, once the restart has turned out to be necessary. */
+  readonly kind: (typeof restartCauseKinds)[number];
+  readonly packages: readonly string[];
 }
 
 /**

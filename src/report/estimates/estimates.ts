@@ -4,14 +4,13 @@
  * If a step has run far longer than usual, no estimate is given for that step or any later one, because a wrong estimate is worse than no
  * estimate.
  */
-import { listAdditionalDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { Plan } from '../../model/plan/plan.ts';
+import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { MachineStatusRow } from '../status/machine-rows.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
-import { isShutdownMethod } from '../../model/guests/evacuation-method.ts';
 import {
   defaultDurationPercentiles,
   getEvacuatedMemoryBytes,
@@ -88,40 +87,41 @@ export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState
 
 export interface EstimatedDowntime {
   readonly title: string;
-  /** The downtime in milliseconds, `restart` for a brief restart, or `unknown` if the steps involved have never been measured. */
-  readonly for: number | 'restart' | 'unknown';
+  /**
+   * The downtime in milliseconds, `restart` for a brief restart, `possible` for a restart that may not be needed, or `unknown` if the steps
+   * involved have never been measured.
+   */
+  readonly for: number | 'restart' | 'possible' | 'unknown';
 }
 
-/** Lists each guest that the plan interrupts, with its downtime as estimated from earlier runs. */
+/** Lists each guest that the plan interrupts, with its longest kind of downtime as estimated from earlier runs. */
 export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunState[]): readonly EstimatedDowntime[] {
   const stats = buildStepDurationStats(earlierRuns);
-  const estimateRange = (steps: readonly Step[], from: number, to: number) =>
-    sumMedianDurations(steps.slice(from, to), { plan }, stats) ?? 'unknown';
-  const nodeDowntimes = plan.nodePlans.flatMap((nodePlan) => {
-    const { steps, guests, rebootReasons } = nodePlan;
-    const stopped = Math.max(findStepIndex(steps, 'drain'), findStepIndex(steps, 'stop-guests')) + 1;
-    const additional = listAdditionalDisruptedGuests(nodePlan).map(({ title, effect }): EstimatedDowntime => ({
-      title,
-      for: effect === 'restart' ? 'restart' : estimateRange(steps, stopped, findStepIndex(steps, 'return')),
-    }));
-    const evacuated = guests.flatMap(({ title, method, restarts }): readonly EstimatedDowntime[] => {
-      if (isShutdownMethod(method)) return [{ title, for: estimateRange(steps, stopped, findStepIndex(steps, 'return')) }];
-      if (method === 'leave' && rebootReasons.length > 0)
-        return [{ title, for: estimateRange(steps, findStepIndex(steps, 'reboot'), findStepIndex(steps, 'return')) }];
-      return restarts === true ? [{ title, for: 'restart' }] : [];
-    });
-    return [...evacuated, ...additional];
-  });
-  const machineDowntimes = (plan.machines ?? []).flatMap(({ node, steps }) =>
-    steps.flatMap(({ kind, guest, dependants = [] }, index): readonly EstimatedDowntime[] => {
-      if (getStepKindWithoutStage(kind) === 'restart' && guest !== undefined) return [{ title: node, for: 'restart' }];
-      if (getStepKindWithoutStage(kind) !== 'shut-guests') return [];
-      return dependants.map(({ title }) => ({ title, for: estimateRange(steps, index + 1, findStepIndex(steps, 'start-guests')) }));
-    }),
-  );
-  const all = [...nodeDowntimes, ...machineDowntimes];
-  const longestFirst = [...all.filter((item) => item.for !== 'restart'), ...all.filter((item) => item.for === 'restart')];
+  const estimate = (interruption: PlannedInterruption): EstimatedDowntime['for'] => {
+    if (interruption.certainty === 'possible') return 'possible';
+    if (interruption.effect === 'restart') return 'restart';
+    return sumMedianDurations(listStepsWhileStopped(interruption, plan), { plan }, stats) ?? 'unknown';
+  };
+  const getRank = ({ for: time }: EstimatedDowntime) => (time === 'possible' ? 2 : time === 'restart' ? 1 : 0);
+  const longestFirst = listPlannedInterruptions(plan)
+    .filter(({ kind }) => kind === 'guest')
+    .map((interruption) => ({ title: interruption.title, for: estimate(interruption) }))
+    .sort((a, b) => getRank(a) - getRank(b));
   return longestFirst.filter(({ title }, index) => longestFirst.findIndex((other) => other.title === title) === index);
+}
+
+function listStepsWhileStopped({ turn, vmid }: PlannedInterruption, { nodePlans, machines = [] }: Plan): readonly Step[] {
+  const nodePlan = nodePlans.find(({ node }) => node === turn);
+  if (nodePlan === undefined) {
+    const steps = machines.find(({ node }) => node === turn)?.steps ?? [];
+    return steps.slice(findStepIndex(steps, 'shut-guests') + 1, findStepIndex(steps, 'start-guests'));
+  }
+  const { steps, guests } = nodePlan;
+  const stopsWithNode = guests.some((guest) => guest.vmid === vmid && guest.method === 'leave');
+  const first = stopsWithNode
+    ? findStepIndex(steps, 'reboot')
+    : Math.max(findStepIndex(steps, 'drain'), findStepIndex(steps, 'stop-guests')) + 1;
+  return steps.slice(first, findStepIndex(steps, 'return'));
 }
 
 function findStepIndex(steps: readonly Step[], word: string): number {

@@ -16,6 +16,8 @@ import {
   type MigrationPlanSummary,
   type NodePlan,
 } from '../../model/plan/plan.ts';
+import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
+import { describeRestartCauses } from '../../model/plan/possible-restarts.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
 import { listFastRebootRejectionReasons, listCanarySteps, listPlannedCephRestarts, fastRebootLabels } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
@@ -122,13 +124,14 @@ export function describeNodePlan(
 }
 
 export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
-  const { node, steps, plannedWork, note } = machinePlan;
+  const { node, steps, plannedWork, note, restartCauses = [] } = machinePlan;
   const snapshot = steps.some(({ kind }) => kind.endsWith(':snapshot')) ? ['snapshot first'] : [];
   const stopped = listDisruptedGuests(machinePlan).map(({ title }) => title);
   return {
     node,
     facts: [
       ...plannedWork,
+      ...(findOwnRestart(machinePlan)?.certainty === 'possible' ? [`may restart ${describeRestartCauses(restartCauses)}`] : []),
       ...snapshot,
       ...formatLabelledNames('stopped during the update: ', stopped),
       ...(note === undefined ? [] : [note]),

@@ -32,6 +32,8 @@ import { confirmStepNotHalted } from '../../engine/safety/step-permission.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { maxStepCacheAgeMs, SingleUseStepCache } from '../../engine/steps/step-cache.ts';
 import { admitRevisedPlan, getAdmittedPlan } from '../../engine/planning/admit-revision.ts';
+import { learnSecurityFixes } from '../../engine/cves/learn-fixes.ts';
+import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { reviseNodePlan } from '../../model/plan/revise-plan.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
@@ -95,7 +97,6 @@ export const createAptUpgradeHandler = (
     const { job, repair, bootId, audit, pending } = await preUpgradeStateCache.takeOrQuery(step.id, context, () =>
       readPreUpgradeState(step, context),
     );
-    const isDelayed = clock.elapsed() > beganMs + maxStepCacheAgeMs;
     if (job.kind === 'working' || typeof repair === 'object') return;
     const boot = unwrapQueryResultOrThrow(bootId);
     const unfinished = unwrapQueryResultOrThrow(audit);
@@ -112,6 +113,8 @@ export const createAptUpgradeHandler = (
     assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
     const now = unwrapQueryResultOrThrow(pending);
     if (!isPackageSubset(now, set)) await admitChangedPackages(step, now, context);
+    // This is the last moment at which apt knows what the updates fix. A restart that is certain activates every fix.
+    if (!isRestartCertain(node, context)) await learnSecurityFixes(shell, now, context.runtime.ports);
     const again = listPackagesToReinstall(unfinished, { ...set, changes: replaceWithheldChanges(set.changes, now) });
     // Packages that are already installed are not reinstalled.
     const remaining = now.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
@@ -120,6 +123,7 @@ export const createAptUpgradeHandler = (
         ? downgradeArgv('everything', remaining ?? [], again)
         : distUpgradeArgv('everything', again.length === 0 ? now.chosen : remaining, again);
     // Reading a slow guest again takes many seconds. An interrupted upgrade is completed in any case.
+    const isDelayed = clock.elapsed() > beganMs + maxStepCacheAgeMs;
     if (isDelayed && unfinished === '' && repair === 'none') await confirmStepNotHalted(step.id, context);
     await startSystemdJob(shell, upgradeUnitName(run), withAptStatusOutput(argv, now.pins));
     if (repair === 'over') await removeDpkgRepairUnit(node, context);
@@ -196,6 +200,11 @@ export const createAptUpgradeHandler = (
     reason: { headline: `the upgrade of ${node} did not finish in time`, evidence, advice: (retry) => `${advice}: ${retry}` },
   }),
 });
+
+function isRestartCertain(machine: string, context: RunContext): boolean {
+  const { nodePlans = [], machines = [] } = context.state().plan ?? {};
+  return [...nodePlans, ...machines].some((turn) => turn.node === machine && findOwnRestart(turn)?.certainty === 'certain');
+}
 
 /**
  * Handles packages that have appeared since the machine's steps were planned.

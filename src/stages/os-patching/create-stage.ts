@@ -12,6 +12,8 @@ import { emptyPackageSet } from '../../model/packages/package-set.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { learnSecurityFixes } from '../../engine/cves/learn-fixes.ts';
+import { planningRetryAfterMs } from '../../engine/cves/pending-cves.ts';
 import { isStepOfKind } from '../../engine/machines/turn-progress.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
@@ -34,6 +36,7 @@ import { getRecordedBaseline } from './verification/recorded-baseline.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import {
   describeSkippedRestart,
+  listMachineRestartReasons,
   sortMachinesInPatchOrder,
   planMachinePatching,
   type StageSpecificPatchStepsByPhase,
@@ -64,6 +67,23 @@ function inspectMachines(
   return Promise.all(
     machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, cluster, runtime, stop) })),
   );
+}
+
+/** Inspects a machine, and reads the changelogs that decide whether its plan must announce a restart. */
+async function inspectMachineForPlan(machine: MachineToPatch, cluster: ClusterState, runtime: Runtime): Promise<InspectedMachine> {
+  const { ports, config } = runtime;
+  const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
+  if (inspection.kind === 'skipped' || inspection.tool !== 'apt' || config.upgrade === 'none') return { machine, inspection };
+  const { pending, restart, kernels } = inspection;
+  // A restart that is due anyway activates every fix.
+  if (listMachineRestartReasons(pending, valueOrDefault(restart, []), machine.guest?.kind, kernels).length > 0)
+    return { machine, inspection };
+  const hostShell = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
+  const learned = await runOrReturnSkipReason(machine.title, runtime, () =>
+    learnSecurityFixes(hostShell, pending, ports, planningRetryAfterMs),
+  );
+  if ('why' in learned) return { machine, inspection: { kind: 'skipped', reason: learned } };
+  return { machine, inspection: { ...inspection, pending: learned.set, unreadChangelogs: learned.unread } };
 }
 
 /** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
@@ -119,7 +139,8 @@ export function createOsPatchingStage(
     },
     plan: async (runtime, cluster) => {
       const { machines, skippedMachines } = selectForRun(runtime, cluster);
-      const plan = await planStage(name, await inspectMachines(machines, cluster, runtime), cluster, runtime, steps, getSpecifics);
+      const inspected = await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, runtime)));
+      const plan = await planStage(name, inspected, cluster, runtime, steps, getSpecifics);
       return skipGuestsOnFullPools({ ...plan, skippedMachines: [...skippedMachines, ...plan.skippedMachines] }, cluster, runtime);
     },
     listConfiguredMachines: (config, cluster) => {

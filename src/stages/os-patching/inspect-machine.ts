@@ -11,6 +11,7 @@ import {
   dpkgAuditQuery,
   listPackagesChangedSinceBoot,
   formatDpkgRepairCommands,
+  rebootRequestingPackagesQuery,
 } from '../../clients/apt/dpkg.ts';
 import {
   hostTimeQuery,
@@ -92,6 +93,10 @@ export type MachineInspection =
       readonly restart: QueryResult<readonly string[]>;
       /** The installed packages that contain a kernel. */
       readonly kernels: readonly string[];
+      /** The installed packages whose script may request a reboot. */
+      readonly rebootRequesters: readonly string[];
+      /** The pending packages whose changelog could not be fetched. Only planning fetches changelogs. */
+      readonly unreadChangelogs?: readonly string[];
       readonly identity: MachineNetworkIdentity;
       /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
@@ -214,7 +219,7 @@ async function inspectReachableMachine(
       'patch the machine manually, or set upgrade: full',
       system,
     );
-  const { listeners, addresses, settings, runsSystemd, marks: _, ...required } = results;
+  const { listeners, addresses, settings, runsSystemd, rebootRequesters, marks: _, ...required } = results;
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
     return skipMachine('the machine does not run systemd, which proxroll requires for upgrades', noSystemdFix, system);
   const facts = combineQueryResults(
@@ -259,6 +264,8 @@ async function inspectReachableMachine(
     restart,
     observed,
     kernels,
+    // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.
+    rebootRequesters: valueOrDefault(rebootRequesters, []),
     identity,
     ports: listening,
     proxy: settings.known ? settings.value.proxy : '',
@@ -382,6 +389,7 @@ async function queryMachine(host: Host, rejections: readonly Rejection[], { port
       settings: aptSettingsQuery,
       marks: applianceDetectionFilesQuery,
       runsSystemd: runsSystemdQuery,
+      rebootRequesters: rebootRequestingPackagesQuery,
     },
   );
   const hostShell = { shell: ports.shell, host };

@@ -7,11 +7,10 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { packageNeedsReboot } from '../../clients/apt/dpkg.ts';
 import { describeRebootFlag } from '../../model/cluster/boot.ts';
 import type { Config } from '../../config/schema.ts';
-import { listSecurityFixes } from '../../model/cves/security-fixes.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatManualRestartAdvice } from '../../model/restart-need.ts';
-import { formatShortList, pluralize } from '../../model/text/format.ts';
+import { pluralize } from '../../model/text/format.ts';
 import { getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
 import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.ts';
@@ -21,6 +20,8 @@ import { getMachineId, type MachineToPatch } from './machine.ts';
 import { planUpdateCommand } from '../../model/plan/update-command.ts';
 import { listPackageNotes } from '../../model/packages/rejection-text.ts';
 import { describePackageCount } from '../../model/plan/package-changes.ts';
+import { describeRestartCauses } from '../../model/plan/possible-restarts.ts';
+import { listRestartCauses, type RestartCauseFacts } from './restart-causes.ts';
 
 /**
  * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
@@ -108,9 +109,8 @@ type StepWord =
   | 'prove'
   | 'drop-snapshot';
 
-export interface MachinePlanInput {
+export interface MachinePlanInput extends RestartCauseFacts {
   readonly tool: 'apt' | 'dnf' | 'apk';
-  readonly pending: PackageSet;
   /** The reasons why the machine already needs a restart before the upgrade. */
   readonly restart: readonly string[];
   /** The installed packages that contain a kernel. */
@@ -164,6 +164,8 @@ export function planMachinePatching(
     isUnattended = false,
     unattended = 'leave',
     wave = needed.length === 0 ? undefined : 0,
+    unreadChangelogs = [],
+    rebootRequesters = [],
   }: MachinePlanInput,
   steps: Readonly<Record<StepWord, MachineStepHandler>>,
   { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: StageSpecificPatchStepsByPhase = {},
@@ -180,13 +182,14 @@ export function planMachinePatching(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const mayRestart = findRestartBlocker(machine) === undefined;
-  // Only the upgrade shows whether a process keeps the old code, because many packages restart their own services.
-  const fixes = due.length > 0 ? [] : [...new Set(listSecurityFixes(pending.changes).map(({ name }) => name))];
-  const lateReason = fixes.length === 0 ? undefined : `if old code of ${formatShortList(fixes)} is still in use after the upgrade`;
+  const restartCauses =
+    due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
+  const fixes = restartCauses.filter(({ kind }) => kind === 'security-fix');
+  const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
   // Its node's reboot is the only restart that a container under HA gets, so it should have its fixes by then.
   const plannedRestart = due.length > 0 ? due.join('; ') : isHaManagedContainer(machine) ? lateReason : undefined;
   const notes = [
-    ...(lateReason === undefined ? [] : [`${mayRestart ? 'is restarted' : 'will need a restart'} ${lateReason}`]),
+    ...(lateReason === undefined || mayRestart ? [] : [`will need a restart ${lateReason}`]),
     ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
@@ -225,6 +228,7 @@ export function planMachinePatching(
     ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
     ...(mayRollBack ? { mayRollBack } : {}),
     ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('required by the upgrade') } : {}),
+    ...(mayRestart && restartCauses.length > 0 ? { restartCauses } : {}),
     precheck: step('precheck', "checking the guest's health; its restart is postponed until its node reboots"),
     steps: [
       step('look', 'recording the running services'),

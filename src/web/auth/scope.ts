@@ -1,7 +1,7 @@
 /** Works out which nodes and guests a plan or a run affects. */
 import type { GuestKind } from '../../model/guests/guest.ts';
-import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
+import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
 import { shouldReplanWithNewPackages, type RunState } from '../../engine/journal/run-state.ts';
 
 interface PatchedGuest {
@@ -17,7 +17,7 @@ export type PermissionScope =
   | 'cluster'
   | {
       readonly nodes: readonly string[];
-      /** Guests that are migrated, shut down or started. */
+      /** Guests that are migrated, shut down, restarted or started. */
       readonly guests: readonly number[];
       readonly patchedGuests: readonly PatchedGuest[];
     };
@@ -31,10 +31,10 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
   // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.
   if (nodePlans.length === 0 && machines.length === 0) return 'cluster';
   const moved = nodePlans.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
-  const disrupted = [...nodePlans, ...machines].flatMap(listDisruptedGuests);
+  const disrupted = listPlannedInterruptions(plan).flatMap(({ vmid }) => vmid ?? []);
   return {
     nodes: nodePlans.map(({ node }) => node),
-    guests: [...new Set([...moved, ...disrupted].map(({ vmid }) => vmid))],
+    guests: [...new Set([...moved.map(({ vmid }) => vmid), ...disrupted])],
     patchedGuests,
   };
 }

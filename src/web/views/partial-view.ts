@@ -4,6 +4,7 @@
  * Logs, findings, reasons and error messages can name any machine in any wording, so they cannot be filtered reliably. These views leave them
  * out, and are built only from names, counts and states that belong to a node or guest that the account may audit.
  */
+import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
@@ -154,7 +155,9 @@ function renderPlanMachines({ nodePlans, machines = [], manualNode }: Plan, perm
   const patched = machines.flatMap((machine) => {
     const guest = findGuestOfMachinePlan(machine);
     if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
-    return { name: machine.node, text: machine.set === undefined ? 'is updated' : countPackages(machine.set) };
+    const restart = findOwnRestart(machine);
+    const suffix = restart === undefined ? '' : restart.certainty === 'certain' ? ', restart' : ', may restart';
+    return { name: machine.node, text: `${machine.set === undefined ? 'is updated' : countPackages(machine.set)}${suffix}` };
   });
   const additional = nodePlans.flatMap((nodePlan) =>
     listAdditionalDisruptedGuests(nodePlan)

@@ -1,7 +1,8 @@
 /** Decides which of the buttons that start, approve or hold a run would have an effect. */
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
-import { formatShortList } from '../../model/text/format.ts';
+import { formatList } from '../../model/text/format.ts';
 import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { formatWeekdayTime } from '../../report/terminal/time-format.ts';
@@ -56,18 +57,16 @@ export function createStartButton(planned: DisplayedPlan, data: WebUiViewData): 
   };
 }
 
-function describeReboots({ nodePlans, machines = [] }: Plan): readonly string[] {
-  const nodes = nodePlans.filter(({ rebootReasons }) => rebootReasons.length > 0).map(({ node }) => node);
-  const others = machines
-    .filter(({ steps }) =>
-      steps.some(({ kind, guest, device }) => device !== undefined || (guest === undefined && kind.endsWith(':restart'))),
-    )
-    .map(({ node }) => node);
+function describeReboots(plan: Plan): readonly string[] {
+  const listTitles = (kind: PlannedInterruption['kind'], certainty: PlannedInterruption['certainty']) =>
+    listPlannedInterruptions(plan).flatMap((other) => (other.kind === kind && other.certainty === certainty ? other.title : []));
+  const [nodes, others, possible] = [listTitles('node', 'certain'), listTitles('machine', 'certain'), listTitles('machine', 'possible')];
   return [
     nodes.length === 0
       ? 'No node is expected to reboot, unless its upgrade turns out to require it.'
-      : `${formatShortList(nodes)} will reboot${nodes.length > 1 ? ', one at a time' : ''}.`,
-    ...(others.length === 0 ? [] : [`${formatShortList(others)} will restart.`]),
+      : `${formatList(nodes)} will reboot${nodes.length > 1 ? ', one at a time' : ''}.`,
+    ...(others.length === 0 ? [] : [`${formatList(others)} will restart.`]),
+    ...(possible.length === 0 ? [] : [`${formatList(possible)} may restart.`]),
   ];
 }
 

@@ -103,6 +103,8 @@ test('with timer: approved-plans, includes a command that approves this plan, an
     `approved for Tue 04:00: 3 nodes (prod)
 This plan was approved by alice on 2026-03-01 04:00.
 
+reboots: pve3, pve2, pve1
+guests down: none
 to skip it: proxroll hold --cluster --until 2026-03-04`,
   );
   service.startedByTimer = true;

@@ -6,6 +6,7 @@ import {
   dpkgAuditQuery,
   pickVersionsComparedBetweenNodes,
   installedPackagesQuery,
+  rebootRequestingPackagesQuery,
 } from '../../../src/clients/apt/dpkg.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
@@ -75,4 +76,11 @@ test('an empty or garbled package list is refused', () => {
   const command = installedPackagesQuery.command.argv.join(' ');
   assertUnparsable(() => parsed(installedPackagesQuery, ''), { command, field: /^the package list$/ });
   assertUnparsable(() => parsed(installedPackagesQuery, 'ii \tbash\n'), { command, field: /^a package$/ });
+});
+
+test('reads which packages may request a reboot from the names of their scripts', () => {
+  const scripts = '/var/lib/dpkg/info/dbus.postinst\n/var/lib/dpkg/info/libssl1.1:amd64.postinst\n';
+  assert.deepEqual(parsed(rebootRequestingPackagesQuery, scripts), ['dbus', 'libssl1.1']);
+  assert.deepEqual(parsed(rebootRequestingPackagesQuery, '', { exitCode: 1 }), []);
+  assert.throws(() => parsed(rebootRequestingPackagesQuery, '', { exitCode: 2 }), CommandFailedError);
 });

@@ -11,7 +11,7 @@ import {
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
-import { buildTestPlan } from '../../plan-builders.ts';
+import { buildTestMachinePlan, buildTestPlan } from '../../plan-builders.ts';
 import { createTimerService } from '../../stored-approval.ts';
 import { EngineHarness } from '../harness.ts';
 
@@ -99,3 +99,16 @@ test('limits the timer to the targets of the approved plan only if the timer nee
   await approve(await harness.drive(savePlanByDigest(store, buildTestPlan({ targets }))));
   assert.deepEqual([await read('approved-plans'), await read('any-plan')], [['tag:web'], undefined]);
 });
+
+for (const [takenAtMs, restartCauses] of [
+  [1000, [{ kind: 'security-fix', packages: [] }]],
+  [1001, undefined],
+] as const)
+  test(`counts a possible restart of 0.5.0 only if its plan is not newer than the approval: ${takenAtMs} ms`, async () => {
+    const harness = await EngineHarness.create();
+    const { store } = harness.runtime.ports;
+    const machine = buildTestMachinePlan({ note: 'is restarted if old code of libssl3t64 is still in use after the upgrade' });
+    const digest = await harness.drive(savePlanByDigest(store, buildTestPlan({ takenAtMs, machines: [machine] })));
+    await harness.drive(saveApproval(store, { ...approval, digest }));
+    assert.deepEqual((await readApprovedPlan(store))?.plan?.machines?.[0]?.restartCauses, restartCauses);
+  });

@@ -6,6 +6,7 @@ import {
   referenceMatchesPlan,
   diffPlans,
   computePlanDigest,
+  limitPlanToReference,
 } from '../../../src/model/plan/plan-facts.ts';
 import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
 import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
@@ -446,4 +447,27 @@ test('computes a stable digest for targets, rollbacks, canaries, Ceph restarts, 
 test('summarizes the first guest of a plan that had only nodes', () => {
   const machines = [buildTestMachinePlan({ set: buildPackageSet({ removals: ['a', 'b'] }) })];
   assert.equal(describePlanDifferences('6997dc66aed2', buildTestPlan(), buildTestPlan({ machines })), 'now also patches ct 201 (dns)');
+});
+
+const withCauses = (...restartCauses: NonNullable<MachinePlan['restartCauses']>) =>
+  buildTestPlan({ machines: [buildTestMachinePlan(restartCauses.length === 0 ? {} : { restartCauses })] });
+const [quiet, mayRestart] = [withCauses(), withCauses({ kind: 'security-fix', packages: ['libssl3t64'] })];
+
+test('the digest covers a possible restart, but not its causes', () => {
+  assert.notEqual(computePlanDigest(mayRestart), computePlanDigest(quiet));
+  assert.equal(computePlanDigest(mayRestart), computePlanDigest(withCauses({ kind: 'unread-changelog', packages: ['nano'] })));
+  assert.deepEqual(diffPlans(quiet, mayRestart), [
+    { about: 'ct 201 (dns)', change: 'new', what: 'may restart if old code of libssl3t64 is still in use after the upgrade' },
+  ]);
+  assert.equal(plansDifferOnlyInPackages(quiet, mayRestart), true);
+});
+
+test('a reference matches a plan with other possible restarts, but allows only its own', () => {
+  for (const reference of [{ digest: computePlanDigest(quiet) }, { digest: '6997dc66aed2', plan: quiet }]) {
+    assert.equal(referenceMatchesPlan(reference, mayRestart), true);
+    assert.deepEqual(limitPlanToReference(reference, mayRestart), quiet);
+  }
+  assert.equal(referenceMatchesPlan({ digest: computePlanDigest(mayRestart), plan: mayRestart }, quiet), true);
+  assert.deepEqual(limitPlanToReference({ digest: computePlanDigest(mayRestart) }, mayRestart), mayRestart);
+  assert.deepEqual(limitPlanToReference(undefined, mayRestart), quiet);
 });

@@ -5,6 +5,8 @@
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { trackSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
+import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import { emptyPackageSet, isPackageSubset, revisePackageSet } from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
@@ -74,6 +76,8 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         // If the plan selects only some packages, others are expected to remain pending.
         if (set.chosen === undefined && !isPackageSubset(pending, set)) await admitChangedPackages({ node, set }, pending, context);
         const changes = replaceWithheldChanges(set.changes, pending);
+        // The plan does not know the fixes among updates that have appeared since.
+        await trackSecurityFixes(context.runtime.ports.store, node, listSecurityFixes(pending.changes));
         // If dnf is given no packages, it upgrades everything.
         if (changes.length === 0 && set.changes.length > 0) return;
         await jobs.start(hostShell, unit, system.upgradeArgv({ ...set, changes, withheld: pending.withheld ?? [] }));

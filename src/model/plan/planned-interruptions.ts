@@ -1,0 +1,46 @@
+/**
+ * The one definition of what a plan interrupts, surely or possibly. The plan's text and JSON, the advance notice, the web UI and its
+ * permissions, the digest and the admission gate all read it.
+ */
+import { listDisruptedGuests } from './disrupted-guests.ts';
+import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from './plan.ts';
+import { getStepKindWithoutStage } from './step.ts';
+
+export interface PlannedInterruption {
+  /** The name of the node, guest or other machine that is interrupted. */
+  readonly title: string;
+  readonly kind: 'node' | 'guest' | 'machine';
+  readonly vmid?: number;
+  /** The node or machine whose update causes the interruption. */
+  readonly turn: string;
+  readonly effect: DisruptedGuest['effect'];
+  /** A `possible` restart happens only if the upgrade turns out to need it. */
+  readonly certainty: 'certain' | 'possible';
+}
+
+/** Lists the interruptions in the order of the turns. A guest appears once for each turn that interrupts it. */
+export function listPlannedInterruptions({ nodePlans, machines = [] }: Plan): readonly PlannedInterruption[] {
+  return [...nodePlans, ...machines].flatMap(listTurnInterruptions);
+}
+
+function listTurnInterruptions(turn: NodePlan | MachinePlan): readonly PlannedInterruption[] {
+  const own = findOwnRestart(turn);
+  const guests = listDisruptedGuests(turn).map((guest): PlannedInterruption => ({
+    ...guest,
+    kind: 'guest',
+    turn: turn.node,
+    certainty: 'certain',
+  }));
+  return own === undefined ? guests : [own, ...guests];
+}
+
+/** Returns the restart of the node, guest or machine that the turn patches, if the plan announces one. */
+export function findOwnRestart(turn: NodePlan | MachinePlan): PlannedInterruption | undefined {
+  const restart = { title: turn.node, turn: turn.node, effect: 'restart' } as const;
+  const hasStep = turn.steps.some(({ kind }) => ['reboot', 'restart'].includes(getStepKindWithoutStage(kind)));
+  if (!('stage' in turn)) return hasStep ? { ...restart, kind: 'node', certainty: 'certain' } : undefined;
+  if (!hasStep && turn.restartCauses === undefined) return undefined;
+  const certainty = hasStep ? 'certain' : 'possible';
+  const guest = turn.steps.find((step) => step.guest !== undefined)?.guest;
+  return guest === undefined ? { ...restart, kind: 'machine', certainty } : { ...restart, kind: 'guest', vmid: guest.vmid, certainty };
+}

@@ -1,0 +1,173 @@
+/** A restart that is decided after the upgrade is announced beforehand, or else a bound run leaves it as remaining work. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeSpec, OsSpec, PackageSpec } from '../../sim/world/spec.ts';
+import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
+import { Exit } from '../../src/cli/exit-codes.ts';
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const plainUpdate = { name: 'libssl3t64', source: 'openssl', from: '3.5.1-1', to: '3.5.1-1+deb13u1', origin: 'Debian:13.2/stable' };
+const pointReleaseFix = { ...plainUpdate, changelog: ['CVE-2026-1111'] };
+const securityFix = { ...plainUpdate, origin: 'Debian-Security:13/stable-security' };
+const patchShop = 'guests.patch: { 110: shop }\n';
+const approvedPlans = 'timer: approved-plans\n';
+
+function createProgram(inside: OsSpec, config = patchShop, node: NodeSpec = {}): Promise<SimulatedProgram> {
+  const world = { name: 'prod', nodes: { pve1: node }, guests: { 110: { kind: 'lxc', name: 'shop', on: 'pve1', inside } } } as const;
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config, mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() } });
+}
+
+function countRestarts({ world }: SimulatedProgram): number {
+  return world.log.entries.filter(({ event }) => event.type === 'guest.stopped').length;
+}
+
+async function runTimer(program: SimulatedProgram): Promise<void> {
+  program.startedByTimer = true;
+  assert.equal(await program.runs(), Exit.ok, program.log);
+  program.startedByTimer = false;
+}
+
+async function sendNotice(program: SimulatedProgram): Promise<NotificationMessage> {
+  const messages: NotificationMessage[] = [];
+  program.onTold = (_receiver, message) => messages.push(message);
+  program.nextStartMs = Math.ceil(program.clock.now()) + 3_600_000;
+  await program.calls(['notify', 'plan']);
+  assert(messages[0] !== undefined);
+  return messages[0];
+}
+
+async function readGuestsDown(program: SimulatedProgram): Promise<string | undefined> {
+  return (await sendNotice(program)).facts.find(({ name }) => name === 'guests down')?.value;
+}
+
+async function readStatus(program: SimulatedProgram, machine: string): Promise<string | undefined> {
+  const { out } = await program.calls(['updates', '--refresh', '--json']);
+  return (JSON.parse(out) as { machines: { title: string; status: string }[] }).machines.find(({ title }) => title === machine)?.status;
+}
+
+async function readPlan(program: SimulatedProgram): Promise<{ readonly digest: string; readonly interruptions: unknown }> {
+  return JSON.parse((await program.calls(['plan', '--json'])).out) as { digest: string; interruptions: unknown };
+}
+
+function getGuestSystem({ world }: SimulatedProgram) {
+  const system = world.guests.find(110)?.inside;
+  assert(system !== undefined);
+  return system;
+}
+
+for (const [cause, update, condition] of [
+  ['a fix from the security archive', securityFix, 'old code of libssl3t64 is still in use after the upgrade'],
+  ['a fix from a point release that no refresh has seen', pointReleaseFix, 'old code of libssl3t64 is still in use after the upgrade'],
+  ['a package that requests a reboot', { ...plainUpdate, requestsReboot: true }, 'the upgrade of libssl3t64 requests a reboot'],
+] satisfies readonly (readonly [string, PackageSpec, string])[])
+  test(`announces the restart for ${cause}, and performs it under the approval`, async () => {
+    const program = await createProgram({ pending: [update] }, `${approvedPlans}${patchShop}`);
+    assert.ok((await program.calls(['approve', '--yes'])).err.includes(`may restart if ${condition}`));
+    assert.equal(await readGuestsDown(program), 'ct 110 (shop) may restart');
+    await runTimer(program);
+    assert.equal(countRestarts(program), 1);
+    assert.equal(await readStatus(program, 'ct 110 (shop)'), 'up-to-date');
+  });
+
+test('announces a restart for an update command', async () => {
+  const program = await createProgram({}, 'guests.patch: { 110: { name: shop, update: update } }');
+  assert.match((await program.calls(['plan'])).out, /may restart if the update command makes that necessary/);
+});
+
+test('announces no restart for an update that fixes nothing, and gives that plan another digest', async () => {
+  const [harmless, fixing] = [await createProgram({ pending: [plainUpdate] }), await createProgram({ pending: [pointReleaseFix] })];
+  assert.equal(await readGuestsDown(harmless), 'none');
+  const [without, withRestart] = [await readPlan(harmless), await readPlan(fixing)];
+  assert.deepEqual(without.interruptions, []);
+  assert.deepEqual(withRestart.interruptions, [
+    {
+      title: 'ct 110 (shop)',
+      kind: 'guest',
+      vmid: 110,
+      guest: { kind: 'lxc', vmid: 110, name: 'shop' },
+      turn: 'ct 110 (shop)',
+      effect: 'restart',
+      certainty: 'possible',
+    },
+  ]);
+  assert.notEqual(without.digest, withRestart.digest);
+});
+
+test('leaves a restart that was forbidden at the approval as remaining work, which the advised command does', async () => {
+  const program = await createProgram({ pending: [securityFix] }, `${approvedPlans}guests.patch: { 110: { name: shop, reboot: never } }`);
+  await program.calls(['approve', '--yes']);
+  program.config = `${approvedPlans}${patchShop}`;
+  assert.equal(await readGuestsDown(program), 'none');
+  await runTimer(program);
+  assert.deepEqual([countRestarts(program), getGuestSystem(program).apt.pending], [0, []]);
+  assert.equal(await readStatus(program, 'ct 110 (shop)'), 'restart-needed');
+  const [, advice = ''] = /but the plan did not announce it; next: proxroll (.*)/.exec(program.log) ?? [];
+  assert.equal((await program.calls([...advice.split(' '), '--yes'])).exit, Exit.ok);
+  assert.equal(countRestarts(program), 1);
+  assert.equal(await readStatus(program, 'ct 110 (shop)'), 'up-to-date');
+});
+
+for (const [run, config, restarts, logged] of [
+  ['a bound run leaves it', approvedPlans, 0, /a restart is due \(required by libssl3t64\) but the plan did not announce it/],
+  ['another run revises its plan and performs it', '', 1, /plan revised; ct 110 \(shop\): may be restarted/],
+] as const)
+  test(`if only the new version of a package requests a reboot, ${run}`, async () => {
+    const program = await createProgram({ pending: [plainUpdate] }, `${config}${patchShop}`);
+    await program.calls(['approve', '--yes']);
+    program.onRunEvent = (event) => {
+      if (event.type === 'step.done' && event.step.endsWith('/upgrade')) getGuestSystem(program).rebootRequired.push('libssl3t64');
+    };
+    await runTimer(program);
+    assert.equal(countRestarts(program), restarts);
+    assert.match(program.log, logged);
+  });
+
+for (const [outcome, update, restarts] of [
+  ['names a CVE', pointReleaseFix, 1],
+  ['names none', plainUpdate, 0],
+] as const)
+  test(`reads a changelog that could not be fetched from the downloaded archive, where it ${outcome}`, async () => {
+    const program = await createProgram({ pending: [{ ...update, changelog: 'unreachable' }] }, `${approvedPlans}${patchShop}`);
+    const { err } = await program.calls(['approve', '--yes']);
+    assert.match(err, /may restart if the changelog of libssl3t64, which could not be fetched, names a CVE/);
+    const { apt } = getGuestSystem(program);
+    apt.pending = [toSimPendingPackage(update, apt.installed)];
+    await runTimer(program);
+    assert.equal(countRestarts(program), restarts);
+  });
+
+test('finds a fix that appears between the plan and the upgrade', async () => {
+  const nano = { name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' };
+  const program = await createProgram(
+    { pending: [nano], installed: { libssl3t64: '3.5.1-1' } },
+    `on_repository_change: continue\n${patchShop}`,
+  );
+  const { apt } = getGuestSystem(program);
+  program.onRunEvent = (event) => {
+    if (event.type === 'plan.made') apt.pending.push(toSimPendingPackage(pointReleaseFix, apt.installed));
+  };
+  await runTimer(program);
+  assert.equal(countRestarts(program), 1);
+});
+
+test('does not call a guest or a node that keeps old code up to date, although no refresh came before the run', async () => {
+  const config = 'guests.patch: { 110: { name: shop, reboot: never } }';
+  const program = await createProgram({ pending: [pointReleaseFix] }, config, { pending: [pointReleaseFix] });
+  await runTimer(program);
+  assert.deepEqual([await readStatus(program, 'ct 110 (shop)'), await readStatus(program, 'pve1')], ['restart-needed', 'restart-needed']);
+  assert.match((await program.calls(['updates', '--cve', 'CVE-2026-1111'])).out, /ct 110 \(shop\)/);
+});
+
+test('names all interrupted guests in a mail, and shortens the list for chat services', async () => {
+  const vmids = Array.from({ length: 13 }, (_, index) => 101 + index);
+  const guests = Object.fromEntries(vmids.map((vmid) => [vmid, { kind: 'lxc', name: 'app', on: 'pve1', storage: 'local' } as const]));
+  const world = { name: 'prod', nodes: { pve1: { newKernel: '6.17.4-2-pve' } }, guests };
+  const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
+  const { facts, brief } = await sendNotice(
+    await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.policy.all: shutdown', mail }),
+  );
+  const [full, short] = [facts, brief].map((list) => list?.find(({ name }) => name === 'guests down')?.value);
+  assert.match(full ?? '', /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
+  assert.match(short ?? '', /ct 112 \(app\) and 1 more for several minutes$/);
+});
