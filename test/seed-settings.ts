@@ -19,6 +19,7 @@ import { addNegativeHaRules, offerPve93 } from './seed-proxmox.ts';
 import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter } from './seed-underneath.ts';
 import type { SeedWorld } from './seed-world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
+import { addUpdatesThatMayNeedRestart } from './seed-restarts.ts';
 import { addNodeSettings } from './seed-node-settings.ts';
 
 interface Setting {
@@ -480,6 +481,7 @@ const settings: Readonly<Record<string, Setting>> = {
     },
   },
   nodes: { chance: 0.25, set: addNodeSettings },
+  'updates that may need a restart': { chance: 0.6, set: addUpdatesThatMayNeedRestart },
   // This comes last, because the other settings write the keys that it translates.
   selectors: { chance: 0.35, set: useSelectors },
 };

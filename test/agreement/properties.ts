@@ -1,7 +1,10 @@
 /** Each property compares two things that must agree, so it needs no expected value. */
 import type { TestCluster } from './clusters.ts';
+import { checkPlanCoversRun } from './plan-covers-run/property.ts';
 
 /** Returns one line for each violation. The seed decides the property's own random choices. */
 export type AgreementProperty = (cluster: TestCluster, seed: number) => Promise<readonly string[]>;
 
-export const properties: Readonly<Record<string, AgreementProperty>> = {};
+export const properties: Readonly<Record<string, AgreementProperty>> = {
+  'plan-covers-run': checkPlanCoversRun,
+};

@@ -1,0 +1,68 @@
+/** Reads what a plan announces from the three places in which a user sees it. */
+import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
+import type { SimulatedProgram } from '../../cli/simulated-program.ts';
+import { answering } from '../../web/page-fixture.ts';
+
+export interface Announcement {
+  readonly view: string;
+  /** The passages that announce a restart, a shutdown or a reboot, including the possible ones. */
+  readonly interrupted: string;
+  /** The passages that announce a restart as possible. */
+  readonly possible: string;
+}
+
+const guestList = String.raw`(?:(?:vm|ct) \d+ \([^)]*\)(?:, )?)+`;
+const labelledGuests = new RegExp(
+  `(?:with a (?:short )?restart|restarted|stopped (?:during|for) the \\w+|may go down with the node): ${guestList}`,
+  'g',
+);
+const possibleRestart = /may restart if|is restarted if/;
+const certainRestart = /(?:^|\s)(?:reboot: |restart \()|^restart\b|, with a restart(?!:)/;
+
+/** Each entry of a plan begins with the machine's name, and continues on lines that are indented further. */
+export function parsePlanText(text: string): Announcement {
+  const entries = [...text.replaceAll(/\n {3,}/g, ' ').matchAll(/^ {2}(\S.*?) {2,}(.*)$/gm)].map(([, name = '', facts = '']) => ({
+    name,
+    facts,
+  }));
+  const listNames = (pattern: RegExp) => entries.flatMap(({ name, facts }) => (pattern.test(facts) ? name : []));
+  const guests = entries.flatMap(({ facts }) => facts.match(labelledGuests) ?? []);
+  const possible = listNames(possibleRestart);
+  return {
+    view: 'the plan',
+    interrupted: [...listNames(certainRestart), ...possible, ...guests].join('\n'),
+    possible: possible.join('\n'),
+  };
+}
+
+export async function sendAdvanceNotice(program: SimulatedProgram): Promise<Announcement> {
+  let notice: NotificationMessage | undefined;
+  program.onTold = (_receiver, message) => (notice = message);
+  // A run is otherwise announced only once.
+  program.disk.files.delete('told-ahead');
+  program.nextStartMs = Math.ceil(program.clock.now()) + 3_600_000;
+  await program.calls(['notify', 'plan']);
+  const facts = notice?.facts.filter(({ name }) => name === 'reboots' || name === 'guests down') ?? [];
+  return toAnnouncement(
+    'the advance notice',
+    facts.flatMap(({ value }) => value.split('; ')),
+  );
+}
+
+/** Returns `undefined` if the web UI does not offer to start the latest plan. */
+export async function openStartDialog(program: SimulatedProgram): Promise<Announcement | undefined> {
+  const page = await answering([], { isServiceActive: false });
+  try {
+    for (const [path, text] of program.disk.files) if (path.startsWith('plans/')) await page.store.write(path, text);
+    page.skip(program.clock.now() - page.now());
+    const [dialog] = /id="confirm-start[^]*?<form/.exec((await page.get('/plan')).body) ?? [];
+    const sentences = [...(dialog ?? '').matchAll(/<p>(.*?)<\/p>/g)].flatMap(([, sentence = '']) => sentence.split('; '));
+    return dialog === undefined ? undefined : toAnnouncement('the start dialog', sentences);
+  } finally {
+    page.close();
+  }
+}
+
+function toAnnouncement(view: string, passages: readonly string[]): Announcement {
+  return { view, interrupted: passages.join('\n'), possible: passages.filter((text) => text.includes('may restart')).join('\n') };
+}

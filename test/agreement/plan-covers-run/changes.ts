@@ -1,0 +1,55 @@
+/** Things that may happen between the approval of a plan and its run. */
+import { parse, stringify } from 'yaml';
+import type { RandomStream } from '../../../sim/runtime/random.ts';
+import type { SimulatedProgram } from '../../cli/simulated-program.ts';
+
+type Settings = Readonly<Record<string, unknown>>;
+
+export interface ChangeAfterApproval {
+  readonly description: string;
+  /** Returns the configuration under which the plan is approved. The run then gets the cluster's own. */
+  readonly getEarlierConfig?: (config: Settings, stream: RandomStream) => Settings;
+  readonly apply?: (program: SimulatedProgram) => Promise<unknown>;
+}
+
+export const changesAfterApproval: readonly ChangeAfterApproval[] = [
+  { description: 'the inventory is refreshed', apply: (program) => program.calls(['updates', '--refresh']) },
+  { description: 'reboot: never is removed from guests and machines', getEarlierConfig: forbidSomeRestarts },
+  { description: 'the pending updates appear in the security archive', apply: publishAsSecurityUpdates },
+  {
+    description: 'a setting is changed',
+    getEarlierConfig: (config, stream) => {
+      const guests = config['guests'] as Settings | undefined;
+      const earlier = [
+        { reboot: 'never' },
+        { drain: 'when-rebooting' },
+        { return_guests: false },
+        { guests: { ...guests, canaries: [] } },
+        { upgrade: 'security' },
+      ];
+      return { ...config, ...stream.pick(earlier) };
+    },
+  },
+];
+
+export function editConfig(text: string, edit: (config: Settings) => Settings): string {
+  return stringify(edit((parse(text) ?? {}) as Settings), { aliasDuplicateObjects: false });
+}
+
+function forbidSomeRestarts(config: Settings, stream: RandomStream): Settings {
+  const forbid = (entry: unknown): unknown => {
+    if (entry === 'never' || entry === false || (entry as Settings)['kind'] === 'unifi' || !stream.chance(0.6)) return entry;
+    if (typeof entry === 'string') return { name: entry, reboot: 'never' };
+    return { ...(typeof entry === 'object' ? entry : {}), reboot: 'never' };
+  };
+  const forbidAll = (entries: unknown = {}) =>
+    Object.fromEntries(Object.entries(entries as Settings).map(([key, entry]) => [key, forbid(entry)]));
+  const guests = config['guests'] as Settings | undefined;
+  return { ...config, guests: { ...guests, patch: forbidAll(guests?.['patch']) }, machines: forbidAll(config['machines']) };
+}
+
+function publishAsSecurityUpdates({ world }: SimulatedProgram): Promise<void> {
+  for (const { apt } of [...world.guests.all.flatMap(({ inside }) => inside ?? []), ...world.machines.all])
+    apt.pending = apt.pending.map((update) => ({ ...update, origin: 'Debian-Security:13/stable-security' }));
+  return Promise.resolve();
+}

@@ -1,0 +1,131 @@
+/**
+ * The plan covers the run: without faults, the plan, the advance notice and the start dialog name every guest, node and other machine that
+ * goes down, and a run that is bound to a plan interrupts nothing else, whatever has changed since. In turn, they say that a machine may
+ * restart only if one of its updates can cause that.
+ *
+ * Every fifth seed lets the timer run without an approval. The others approve a plan and then change something.
+ */
+import { parse } from 'yaml';
+import { SeededRandom } from '../../../sim/runtime/random.ts';
+import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
+import type { SimulatedProgram } from '../../cli/simulated-program.ts';
+import { openCluster, type TestCluster } from '../clusters.ts';
+import { openStartDialog, parsePlanText, sendAdvanceNotice, type Announcement } from './announcements.ts';
+import { changesAfterApproval, editConfig } from './changes.ts';
+
+export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Promise<readonly string[]> {
+  const change = changesAfterApproval[(seed % (changesAfterApproval.length + 1)) - 1];
+  const timer = change === undefined ? 'any-plan' : 'approved-plans';
+  const config = editConfig(cluster.config, ({ windows: _windows, schedule: _schedule, ...others }) => ({
+    ...others,
+    timer,
+    announce_runs: true,
+  }));
+  const program = await openCluster({ ...cluster, world: removeDamagingUpgrades(cluster.world), config });
+  if (change === undefined) return announceAndRun(program, ['plan']);
+
+  const { description, getEarlierConfig = (same) => same, apply } = change;
+  program.config = editConfig(config, (settings) => getEarlierConfig(settings, new SeededRandom(seed).stream('earlier-config')));
+  const violations = await announceAndRun(program, ['approve', '--yes'], async () => {
+    program.config = config;
+    await apply?.(program);
+  });
+  // The timer refuses a plan that has changed, so the new one is approved.
+  const later = program.log.includes(' began on ') ? [] : await announceAndRun(program, ['approve', '--yes']);
+  return [...violations.map((text) => `${text}, when ${description} after the approval`), ...later];
+}
+
+async function announceAndRun(program: SimulatedProgram, command: readonly string[], meanwhile?: () => Promise<void>) {
+  const { out, err } = await program.calls(command);
+  const plan = parsePlanText(`${out}${err}`);
+  const dialog = await openStartDialog(program);
+  const groundless = [plan, dialog].flatMap((announcement) => listGroundlessWarnings(announcement, program));
+  await meanwhile?.();
+  const notice = await sendAdvanceNotice(program);
+  const groundlessInNotice = listGroundlessWarnings(notice, program);
+  program.startedByTimer = true;
+  await program.runs();
+  program.startedByTimer = false;
+  const announcements = [plan, notice, dialog ?? { view: 'the web UI, which offers no start,', interrupted: '' }];
+  const unannounced = listInterruptedMachines(program).flatMap((name) =>
+    announcements.flatMap(({ view, interrupted }) => (mentions(interrupted, name) ? [] : `${name} went down, but ${view} did not say so`)),
+  );
+  return [...unannounced, ...groundless, ...groundlessInNotice];
+}
+
+function listInterruptedMachines({ world, config }: SimulatedProgram): readonly string[] {
+  const names = world.log.entries.flatMap(({ event }) => {
+    if (event.type === 'guest.stopped') return event.title;
+    if (event.type === 'node.down') return event.node;
+    return event.type === 'machine' && !event.up ? getConfiguredName(event.machine, world.spec, config) : [];
+  });
+  return [...new Set(names)];
+}
+
+/** proxroll calls a machine or a network device by its name in the configuration, which may differ from its own. */
+function getConfiguredName(name: string, { machines = {}, controllers = {} }: WorldSpec, config: string): string {
+  const specs = [...Object.entries(machines), ...Object.values(controllers).flatMap(({ devices }) => Object.entries(devices))];
+  const [address] = specs.find(([, spec]) => spec.name === name) ?? [''];
+  const entries = Object.entries(parseEntries(config).machines ?? {});
+  return entries.flatMap(([key, { host, devices }]) => devices?.[address] ?? (host === address ? key : []))[0] ?? name;
+}
+
+function mentions(text: string, name: string): boolean {
+  return new RegExp(`(?<![\\w(-])${name}(?![\\w-])`).test(text);
+}
+
+function listGroundlessWarnings(announcement: Announcement | undefined, { world, config }: SimulatedProgram): readonly string[] {
+  const systems = [
+    ...world.guests.all.flatMap(({ title, inside }) => (inside === undefined ? [] : { name: title, apt: inside.apt })),
+    ...world.machines.all.map(({ name, apt }) => ({ name: getConfiguredName(name, world.spec, config), apt })),
+  ];
+  return systems.flatMap(({ name, apt }) => {
+    if (announcement === undefined || !mentions(announcement.possible, name)) return [];
+    const canCauseRestart = apt.pending.some(
+      ({ origin, changelog, requestsReboot }) => /security/i.test(origin) || changelog.length > 0 || requestsReboot,
+    );
+    return canCauseRestart || hasUpdateCommand(name, config)
+      ? []
+      : `${announcement.view} says that ${name} may restart, but no update of it can cause that`;
+  });
+}
+
+/** An `update` command belongs to the entry of one guest or machine, so that entry's key is the VMID or the name. */
+function hasUpdateCommand(name: string, config: string): boolean {
+  const { guests, machines } = parseEntries(config);
+  const vmid = /^(?:vm|ct) (\d+)$/.exec(name)?.[1];
+  return Object.entries({ ...guests?.patch, ...machines }).some(
+    ([key, entry]) => entry.update !== undefined && [key, String(entry.vmid)].includes(vmid ?? name),
+  );
+}
+
+interface ConfigEntry {
+  readonly vmid?: number;
+  readonly host?: string;
+  readonly update?: string;
+  readonly devices?: Readonly<Record<string, string>>;
+}
+
+function parseEntries(config: string): {
+  readonly guests?: { readonly patch?: Readonly<Record<string, ConfigEntry>> };
+  readonly machines?: Readonly<Record<string, ConfigEntry>>;
+} {
+  return parse(config) as ReturnType<typeof parseEntries>;
+}
+
+/** An upgrade that breaks its machine is a fault, and the rollback that follows is no planned restart. */
+function removeDamagingUpgrades(world: WorldSpec): WorldSpec {
+  const repair = <Os extends OsSpec>(os: Os): Os => ({
+    ...os,
+    failing: [],
+    hanging: [],
+    losesServices: [],
+    hangsOnceUpgraded: false,
+    updateCommand: {},
+  });
+  const guests = Object.entries(world.guests ?? {}).map(
+    ([vmid, guest]) => [vmid, { ...guest, ...(guest.inside && { inside: repair(guest.inside) }) }] as const,
+  );
+  const machines = Object.entries(world.machines ?? {}).map(([address, machine]) => [address, repair(machine)] as const);
+  return { ...world, guests: Object.fromEntries(guests), machines: Object.fromEntries(machines) };
+}
