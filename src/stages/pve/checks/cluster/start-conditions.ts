@@ -22,7 +22,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
       subject: 'cluster',
       headline: 'this run has lost the cluster lock',
       evidence: `run ${scope.run} is in progress, but no run holds the lock, so a second run could start`,
-      advice: 'check whether another proxroll process took the lock; then: proxroll resume',
+      advice: 'check whether another proxroll process took the lock',
     };
   }
   const { node, run, sinceMs, manualNode } = lock.value;
