@@ -67,6 +67,8 @@ declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     /** The VMID of the name server for each move ahead of HA maintenance that has failed in this process. */
     failedNameServerMoves?: number[];
+    /** The moves ahead of HA maintenance that this process has requested. The journal has only those of guests that return to the node. */
+    movesAheadOfHaMaintenance?: { readonly vmid: number; readonly home: string }[];
   }
 }
 
@@ -116,6 +118,7 @@ async function moveAhead(
   // A guest with failback would have returned by itself, so it returns even if other guests do not.
   if ((context.runtime.config.return_guests || hasHaFailback(guest, cluster)) && findGuestChange(context.state(), vmid) === undefined)
     await context.record({ type: 'change.made', change: { kind: 'ha-moved', vmid, guest: kind, title, home: step.node } });
+  (context.perRun.movesAheadOfHaMaintenance ??= []).push({ vmid, home: step.node });
   await requestHaServiceMigration(getLocalShell(context), getHaServiceId(guest), target);
   const poll = async (): Promise<PollResult<boolean>> =>
     hasBegunToLeave(guest, (await refreshClusterState(context)).cluster)
@@ -130,9 +133,9 @@ async function moveAhead(
  * @returns The last state of the cluster, or `undefined` if the run has moved no guest of the node.
  */
 async function waitForMovesToEnd(node: string, context: RunContext): Promise<ClusterState | undefined> {
-  const vmids = context
-    .state()
-    .temporaryChanges.flatMap((change) => (change.kind === 'ha-moved' && change.home === node ? [change.vmid] : []));
+  const journaled = context.state().temporaryChanges.filter((change) => change.kind === 'ha-moved');
+  const moves = [...journaled, ...(context.perRun.movesAheadOfHaMaintenance ?? [])];
+  const vmids = moves.filter(({ home }) => home === node).map(({ vmid }) => vmid);
   if (vmids.length === 0) return undefined;
   const poll = async (): Promise<PollResult<ClusterState>> => {
     const { guests, cluster } = await refreshClusterState(context);
