@@ -19,5 +19,10 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/os-patching/steps/restart.ts',
     'src/stages/pve/steps/reboot-guard.ts',
   ],
-  extraTests: {},
+  extraTests: {
+    'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
+    'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
+    'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/rollback/snapshot-repair.test.ts'],
+    'stages/os-patching/rollback/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],
+  },
 };

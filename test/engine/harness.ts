@@ -1,5 +1,6 @@
 /** Runs engine code with a real run context and journal, on the simulator's ports and virtual clock. */
 import assert from 'node:assert/strict';
+import { parse as parseYaml } from 'yaml';
 import { CallFaultInjector } from '../../sim/runtime/call-faults.ts';
 import { SimHttp } from '../../sim/runtime/http.ts';
 import { createSimHttpRouter, createSimNet } from '../../sim/runtime/net.ts';
@@ -11,6 +12,7 @@ import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { threeNodeWorld } from '../../sim/world/presets.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import type { World } from '../../sim/world/world.ts';
+import { writeClusterLockHolderFile } from '../../src/clients/proxmox/cluster/cluster-lock.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { HostRegistry } from '../../src/engine/host-registry.ts';
 import { Journal } from '../../src/engine/journal/journal.ts';
@@ -19,9 +21,12 @@ import { createRunContext, type RunContext } from '../../src/engine/run-context.
 import type { MachinePatchStage, NodePatchStage, Runtime } from '../../src/engine/runtime.ts';
 import { createMachineStep, type MachineStepHandler } from '../../src/engine/steps/step-handler.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
-import type { MachineStep } from '../../src/model/plan/step.ts';
-import type { RunEvent, RunEventPayload } from '../../src/model/run/event.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
+import type { MachineStep, Step } from '../../src/model/plan/step.ts';
+import type { RunEvent, RunEventPayload, StepCrashRecoveryData } from '../../src/model/run/event.ts';
 import { PauseError } from '../../src/model/run/pause.ts';
+import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import type { Argv } from '../../src/ports/shell.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
 import { createTestWorld } from '../sim/test-world.ts';
@@ -36,6 +41,9 @@ export interface HarnessOptions {
   /** The stages after the nodes. The default is the real ones. */
   readonly later?: readonly MachinePatchStage[];
   readonly began?: Partial<RunEventPayload<'run.began'>>;
+  /** True if the run holds the cluster lock, which the checks before a node require. */
+  readonly holdsClusterLock?: boolean;
+  readonly buildRebootAlert?: NonNullable<Runtime['buildRebootAlert']>;
 }
 
 export interface TestStepOptions extends Partial<Omit<MachineStepHandler, 'traits'>> {
@@ -61,12 +69,15 @@ export class EngineHarness {
   readonly faults = new CallFaultInjector();
   /** The commands since `create`, each as `HOST: ARGV`. */
   readonly commands: string[] = [];
+  /** Those of `commands` that change something. */
+  readonly changingCommands: string[] = [];
   /** The events that were journaled since `create`. */
   readonly events: RunEvent[] = [];
   /** The unexpected errors that were reported to `Runtime.onBug`. */
   readonly bugs: { readonly machine: string; readonly error: unknown }[] = [];
   context!: RunContext;
   readonly #handlers: Record<string, MachineStepHandler> = {};
+  readonly #commandListeners = new Set<(line: string) => void>();
   #stop = new AbortController();
   #createdAtMs = 0;
 
@@ -74,21 +85,46 @@ export class EngineHarness {
   static async create(options: HarnessOptions = {}): Promise<EngineHarness> {
     const harness = new EngineHarness(options);
     const { ports, stages } = harness.runtime;
+    const local = { shell: ports.shell, host: { name: ownNode, own: true } };
+    if (options.holdsClusterLock === true)
+      await harness.drive(writeClusterLockHolderFile(local, { node: ownNode, run: runId, bootId: 'b1', sinceMs: ports.clock.now() }));
     const cluster = await harness.drive(stages.nodes.discover(harness.runtime));
     const began = { run: runId, node: ownNode, bootId: 'b1', version: 'test', cluster: 'prod', only: [], ...options.began };
     harness.#attach(await harness.drive(Journal.begin(ports.store, ports.clock, { type: 'run.began', ...began })), cluster);
     harness.#createdAtMs = harness.clock.elapsed();
     harness.commands.length = 0;
+    harness.changingCommands.length = 0;
     return harness;
   }
 
-  private constructor({ world: spec = threeNodeWorld, config = {}, nodes, later = patchRunStages.later }: HarnessOptions) {
+  /** Takes the world and the configuration from the keys of a scenario file. The default is `three-nodes` without pending updates. */
+  static fromScenario(yaml: string, options: HarnessOptions = {}): Promise<EngineHarness> {
+    const keys = { intent: 'It must load', world: 'three-nodes', due: [], expect: { run: 'finished' }, ...(parseYaml(yaml) as object) };
+    const { world, config } = parseScenario(JSON.stringify(keys), 'inline scenario');
+    return EngineHarness.create({ world, config, holdsClusterLock: true, ...options });
+  }
+
+  private constructor({
+    world: spec = threeNodeWorld,
+    config = {},
+    nodes,
+    later = patchRunStages.later,
+    buildRebootAlert,
+  }: HarnessOptions) {
     const { world, clock } = createTestWorld(spec);
     this.world = world;
     this.clock = clock;
     this.disk = new SimDisk(clock);
     const recorder: ShellHooks = {
-      before: ({ host, commands }) => void this.commands.push(...commands.map(({ argv }) => `${host}: ${argv.join(' ')}`)),
+      before: ({ host, commands }) => {
+        for (const { argv, effect } of commands) {
+          const line = `${host}: ${argv.join(' ')}`;
+          this.commands.push(line);
+          if (effect === 'changes') this.changingCommands.push(line);
+          for (const listener of this.#commandListeners) listener(line);
+        }
+        return undefined;
+      },
     };
     const testStage: MachinePatchStage = {
       name: 'test',
@@ -107,6 +143,7 @@ export class EngineHarness {
       config: configSchema.parse(config),
       stages: { nodes: { ...patchRunStages.nodes, ...nodes }, later: [...later, testStage] },
       version: 'test',
+      ...omitUndefined({ buildRebootAlert }),
       onBug: (machine, error) => void this.bugs.push({ machine, error }),
     };
   }
@@ -134,6 +171,48 @@ export class EngineHarness {
 
   async record(...events: readonly RunEvent[]): Promise<void> {
     for (const event of events) await this.drive(this.context.record(event));
+  }
+
+  async recordChanges(...changes: readonly TemporaryChange[]): Promise<void> {
+    await this.record(...changes.map((change) => ({ type: 'change.made', change }) as const));
+  }
+
+  /** Journals a step as started, as the executor does before it calls the handler. */
+  async startStep(step: Step, remembered: StepCrashRecoveryData = {}): Promise<void> {
+    await this.record(
+      { type: 'steps.planned', wave: `turn:${step.node}`, steps: [step] },
+      { type: 'step.started', step: step.id, why: step.why, remembered },
+    );
+  }
+
+  /** Journals a step as done, without executing it. */
+  async finishStep(step: Step, detail?: string, remembered: StepCrashRecoveryData = {}): Promise<void> {
+    await this.startStep(step, remembered);
+    await this.record({ type: 'step.done', step: step.id, how: 'ran', tookMs: 0, ...omitUndefined({ detail }) });
+  }
+
+  countCommands(pattern: RegExp): number {
+    return this.commands.filter((line) => pattern.test(line)).length;
+  }
+
+  /** Calls `action` once, just before the next matching command is sent. */
+  beforeCommand(pattern: RegExp, action: () => unknown): void {
+    const listener = (line: string): void => {
+      if (!pattern.test(line)) return;
+      this.#commandListeners.delete(listener);
+      action();
+    };
+    this.#commandListeners.add(listener);
+  }
+
+  /** Runs a command as an administrator would, and waits until it has succeeded. */
+  async runByHand(host: string, ...argv: Argv): Promise<void> {
+    const { exitCode, stderr } = await this.drive(this.world.execute(this.world.node(host), argv));
+    assert.equal(exitCode, 0, stderr);
+  }
+
+  async advance(ms: number): Promise<void> {
+    await this.drive(new Promise<void>((resolve) => this.after(ms, resolve)));
   }
 
   listEvents<T extends RunEvent['type']>(type: T): readonly Extract<RunEvent, { type: T }>[] {
