@@ -21,13 +21,22 @@ import { verifyJournalsIntact, verifyNoTemporaryChanges } from '../trouble/final
 import { verifyRunEvidence, createVerdict, type Verdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
 import type { ExpectedGuestState } from './cases.ts';
-import { listGuestPackages, shopPort } from './packages.ts';
+import { listGuestPackages, shopPort, shopStaysDownFile } from './packages.ts';
 import { bootGuestSystems, type BootedGuestSystem } from './systems.ts';
 import { verifyGuest } from './verify-guest.ts';
 
 const vm = { memoryBytes: 512 * MiB, config: { agent: '1' } };
 
-const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expected: ExpectedGuestState }>> = {
+interface LabGuest {
+  readonly spec: GuestSpec;
+  readonly expected: ExpectedGuestState;
+  /** The upgrade leaves the guest's service down, so it must be rolled back. */
+  readonly isBroken?: true;
+}
+
+type LabGuests = Readonly<Record<number, LabGuest>>;
+
+const healthyGuests: LabGuests = {
   // A container restarts when it leaves its node and when it returns.
   110: { spec: { on: 'pve2', name: 'dns1', kind: 'lxc', memoryBytes: 512 * MiB }, expected: { release: 'v2', boots: 3 } },
   // It migrates live, and restarts once for its new kernel.
@@ -38,8 +47,15 @@ const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expec
   140: { spec: { ...vm, on: 'pve2', name: 'wiki', ha: { state: 'started' } }, expected: { release: 'v1', boots: 1 } },
 };
 
+/** It restarts twice for its node, and once for its rollback. */
+const brokenGuest: LabGuest = {
+  spec: { on: 'pve3', name: 'till', kind: 'lxc', memoryBytes: 512 * MiB },
+  expected: { release: 'v1', boots: 4 },
+  isBroken: true,
+};
+
 /** A guest that may be rolled back automatically gets a restart of its own. With `keep`, it shares the restart of its node. */
-const config = `guests:
+const healthyGuestsConfig = `guests:
   by_vmid: { 130: shutdown }
   patch:
     110: { name: dns1, checks: ['http://:${shopPort}/'] }
@@ -50,21 +66,25 @@ const config = `guests:
 interface Setup {
   readonly cluster: LabCluster;
   readonly world: World;
+  readonly guests: LabGuests;
   readonly systems: ReadonlyMap<number, BootedGuestSystem>;
   readonly beganMs: number;
 }
 
 export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`nodes and guests in one run, ${suite}`);
-  const setup = await setUp(labRun, suite, deb);
+  const config = `${healthyGuestsConfig}    till: { snapshot: true }\n`;
+  const setup = await setUp(labRun, suite, deb, { ...healthyGuests, 150: brokenGuest }, config);
   const { phase } = await runServiceToEnd(setup.cluster);
-  return verifyRun(setup, phase, []);
+  const { stdout } = await setup.cluster.ssh.try(getFirstNodeAddress(setup.cluster), 'proxroll report');
+  const isReported = /till.*shop\.service is not running.*the guest was rolled back to its snapshot/.test(stdout.replaceAll(/\s+/g, ' '));
+  return verifyRun(setup, phase, [createVerdict('the guest that is selected by its name was rolled back', isReported ? [] : [stdout])]);
 }
 
 /** The previous release pauses while a node is drained and a guest is upgraded but not yet restarted. */
 export async function proveHandover(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`a run that the previous release paused, ${suite}`);
-  const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()));
+  const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()), healthyGuests, healthyGuestsConfig);
   const { cluster } = setup;
   const ownNode = cluster.node('pve1');
   await startService(cluster);
@@ -100,7 +120,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: La
   ]);
 }
 
-async function setUp(labRun: LabRun, suite: Suite, deb: string): Promise<Setup> {
+async function setUp(labRun: LabRun, suite: Suite, deb: string, guests: LabGuests, config: string): Promise<Setup> {
   const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
@@ -110,17 +130,23 @@ async function setUp(labRun: LabRun, suite: Suite, deb: string): Promise<Setup> 
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   await publishUpgrade(cluster);
   await cluster.repository.add(listGuestPackages('v2'));
-  for (const { address } of systems.values()) await cluster.ssh.run(address, 'apt-get -q update');
+  for (const [vmid, { address }] of systems) {
+    await cluster.ssh.run(address, 'apt-get -q update');
+    if (guests[vmid]?.isBroken === true) await cluster.ssh.run(address, `touch ${shopStaysDownFile}`);
+  }
   await runAsOperator(cluster, 'proxroll plan');
-  return { cluster, world, systems, beganMs };
+  return { cluster, world, guests, systems, beganMs };
 }
 
 async function verifyRun(
-  { cluster, world, systems, beganMs }: Setup,
+  { cluster, world, guests, systems, beganMs }: Setup,
   phase: string,
   more: readonly Verdict[],
 ): Promise<readonly Verdict[]> {
   const exitCode = await runAsOperator(cluster, 'proxroll status');
+  // A rollback rejects the guest's new versions, so they stay pending.
+  const hasRollback = Object.values(guests).some(({ isBroken }) => isBroken);
+  const [expectedExitCode, idleReason] = hasRollback ? [6, 'all pending updates are skipped'] : [0, 'nothing to do'];
   const gathered = await gatherEvidence(cluster, world, beganMs);
   const evidence = {
     ...gathered,
@@ -128,13 +154,13 @@ async function verifyRun(
     guests: gathered.guests.map((guest) => ({
       ...guest,
       home: guests[guest.vmid]?.spec.on ?? '',
-      mayStop: guests[guest.vmid]?.expected.release === 'v2',
+      mayStop: guests[guest.vmid]?.expected.release === 'v2' || guests[guest.vmid]?.isBroken === true,
     })),
   };
   const verdicts = [
     ...more,
     createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
-    createVerdict('proxroll status exits with 0', exitCode === 0 ? [] : [`exit code ${exitCode}`]),
+    createVerdict(`proxroll status exits with ${expectedExitCode}`, exitCode === expectedExitCode ? [] : [`exit code ${exitCode}`]),
     ...verifyRunEvidence(evidence),
     createVerdict(
       'no snapshot is left',
@@ -149,7 +175,7 @@ async function verifyRun(
     if (system === undefined) throw new Error(`the lab has no guest ${vmid}`);
     verdicts.push(...(await verifyGuest(system, expected, ({ address }, script) => cluster.ssh.run(address, script))));
   }
-  if (phase === 'finished') verdicts.push(...(await verifySecondRunIsIdle(cluster, world, evidence)));
+  if (phase === 'finished') verdicts.push(...(await verifySecondRunIsIdle(cluster, world, evidence, idleReason)));
   printSection('guests', formatGuestTable(evidence));
   const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short');
   printSection('journalctl -u proxroll', log);

@@ -21,8 +21,13 @@ export async function verifyTemporaryChangesReverted(cluster: LabCluster): Promi
   return [...verdicts, createVerdict('no node is left in HA maintenance', manager.match(/"pve\d":"maintenance"/g) ?? [])];
 }
 
-/** Verifies that a second run finds nothing to do and changes nothing. */
-export async function verifySecondRunIsIdle(cluster: LabCluster, world: World, evidence: RunEvidence): Promise<readonly Verdict[]> {
+/** Verifies that a second run changes nothing, and gives this reason. */
+export async function verifySecondRunIsIdle(
+  cluster: LabCluster,
+  world: World,
+  evidence: RunEvidence,
+  reason = 'nothing to do',
+): Promise<readonly Verdict[]> {
   const factsBefore = world.log.entries.length;
   await runServiceToEnd(cluster);
   const output = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u proxroll --no-pager --output=cat --lines=20');
@@ -30,7 +35,7 @@ export async function verifySecondRunIsIdle(cluster: LabCluster, world: World, e
   const boots = cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== evidence.boots.get(name)?.length);
   const facts = world.log.entries.slice(factsBefore).filter(({ isPrinted }) => isPrinted);
   return [
-    createVerdict('a second run says that there is nothing to do', /nothing to do/.test(output) ? [] : [output]),
+    createVerdict(`a second run says "${reason}"`, output.includes(reason) ? [] : [output]),
     createVerdict('a second run touches nothing', [
       ...changes.slice(evidence.changes.length).map(({ host, name }) => `${name} on ${host}`),
       ...boots.map(({ name }) => `${name} rebooted`),
