@@ -4,6 +4,7 @@ import {
   getTypeSelector,
   isMachine,
   mapEntries,
+  readIntent,
   readSections,
   type Entries,
   type Guest,
@@ -121,6 +122,12 @@ function toVmidEntry({ guest: { name }, patch }: GuestIntent): PatchEntry {
 
 function amendOwnersEntries(trial: Trial): Selections {
   const { policy, patch } = readSections(trial.config);
+  // What the owner's selectors already give a guest is left to them.
+  const toAddedEntry = (intent: GuestIntent): PatchEntry => {
+    const owned = readIntent(intent.guest, trial.config);
+    if (intent.patch === undefined || owned.needsOwnEntry.patch || intent.guest.vmid in patch) return toVmidEntry(intent);
+    return toVmidEntry({ ...intent, patch: filterEntries(intent.patch, (key, value) => owned.patch?.[key] !== value) });
+  };
   const listOwn = <Value>(section: 'policy' | 'patch', toValue: (intent: GuestIntent) => Value): Entries<Value> =>
     Object.fromEntries(
       trial.intents.filter(({ needsOwnEntry }) => needsOwnEntry[section]).map((intent) => [intent.guest.vmid, toValue(intent)]),
@@ -128,7 +135,7 @@ function amendOwnersEntries(trial: Trial): Selections {
   return {
     ...select(trial, byVmid),
     policy: { ...policy, ...listOwn('policy', (intent) => intent.policy) },
-    patch: { ...patch, ...listOwn('patch', toVmidEntry) },
+    patch: { ...patch, ...listOwn('patch', toAddedEntry) },
   };
 }
 
