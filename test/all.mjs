@@ -1,13 +1,13 @@
 // `npm test` runs the test files, many of them per process. With one process per file, proxroll and the simulator would be loaded hundreds
 // of times and run unoptimized, which costs half a second per file.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import './plain.mjs';
 
 // TypeScript can be imported only after plain.mjs has run.
-const { groupsFolder, listTestPaths, readDurations, root } = await import('./runner/durations.ts');
+const { groupsFolder, readTestFiles, root } = await import('./runner/durations.ts');
 const { balanceGroups, isInQuickTier, isWithinPath } = await import('./runner/selection.ts');
 const { parseToolArgs, runIfEntryPoint, ToolUsageError } = await import('./tool-cli.ts');
 
@@ -39,8 +39,7 @@ function runTests(args) {
 
 function selectFiles(args) {
   const { values, positionals } = parseToolArgs(args, { options: { quick: { type: 'boolean' } }, allowPositionals: true }, usage);
-  const durations = readDurations();
-  const files = listTestPaths().map((path) => ({ path, source: readFileSync(join(root, path), 'utf8'), seconds: durations[path] }));
+  const files = readTestFiles();
   if (!values.quick && positionals.length === 0) return files;
   const filters = positionals.map((path) => relative(root, resolve(root, path)));
   const unmatched = positionals.filter((_path, at) => !files.some((file) => isWithinPath(file, filters[at])));

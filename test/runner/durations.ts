@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from '../tool-cli.ts';
+import { isInQuickTier, type TestFile } from './selection.ts';
 
 export type SecondsByPath = Readonly<Record<string, number>>;
 
@@ -11,15 +12,20 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 export const groupsFolder = join(root, 'build/tests');
 const recordedFile = join(root, 'test/runner/durations.json');
 
-export function listTestPaths(): readonly string[] {
+function listTestPaths(): readonly string[] {
   return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => `test/${name}`)
     .sort();
 }
 
-export function readDurations(file = recordedFile): SecondsByPath {
+function readDurations(file = recordedFile): SecondsByPath {
   return JSON.parse(readFileSync(file, 'utf8')) as SecondsByPath;
+}
+
+export function readTestFiles(): readonly TestFile[] {
+  const durations = readDurations();
+  return listTestPaths().map((path) => ({ path, source: readFileSync(join(root, path), 'utf8'), seconds: durations[path] }));
 }
 
 /**
@@ -45,6 +51,9 @@ async function saveDurations(args: readonly string[]): Promise<0> {
   const groups = files.map((file) => readDurations(file));
   writeFileSync(recordedFile, `${JSON.stringify(mergeDurations(listTestPaths(), readDurations(), groups), undefined, 2)}\n`);
   console.log(`stored the durations of ${new Set(groups.flatMap(Object.keys)).size} files in test/runner/durations.json`);
+  const quick = readTestFiles().filter(isInQuickTier);
+  const quickSeconds = quick.reduce((sum, { seconds = 0 }) => sum + seconds, 0);
+  console.log(`the quick tier has ${quick.length} files, which take ${Math.round(quickSeconds)} s on one core`);
   return 0;
 }
 
