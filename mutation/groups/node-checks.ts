@@ -1,9 +1,21 @@
 /** The checks that decide whether a node may be patched or rolled back. */
 import type { AreaGroup } from './group.ts';
 
+const tables = 'test/stages/pve/checks/nodes/node-checks.test.ts';
+const aptSituations = 'test/stages/pve/checks/nodes/apt-situations.test.ts';
+
 export const nodeChecksGroup: AreaGroup = {
   name: 'node-checks',
   requiredPercent: 90,
   sources: ['src/stages/pve/checks/nodes/', 'src/stages/pve/checks/rollback-checks.ts'],
-  extraTests: {},
+  extraTests: {
+    'stages/pve/checks/nodes/boot': [tables],
+    'stages/pve/checks/nodes/disk-space': [tables],
+    'stages/pve/checks/nodes/dpkg': [tables, aptSituations],
+    'stages/pve/checks/nodes/packages': [tables, aptSituations],
+    'stages/pve/checks/nodes/repositories': [tables, aptSituations],
+    'stages/pve/checks/nodes/services': [tables],
+    'stages/pve/checks/nodes/storages': [tables, 'test/stages/pve/checks/cluster/cluster-checks.test.ts'],
+    'stages/pve/checks/nodes/tasks': [tables, 'test/stages/pve/checks/cluster/cluster-checks.test.ts'],
+  },
 };
