@@ -12,5 +12,7 @@ export const rollbackGroup: AreaGroup = {
     'src/engine/lifecycle/rollback-handover.ts',
     'src/cli/commands/rollback.ts',
   ],
-  extraTests: {},
+  extraTests: {
+    'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
+  },
 };

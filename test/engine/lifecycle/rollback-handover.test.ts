@@ -14,7 +14,14 @@ function listKinds(
   kind: 'kernel' | 'package' = 'kernel',
   last?: Partial<GuestMove>,
 ): readonly string[] {
-  const guests = last === undefined ? [] : [{ vmid: 102, how: 'live-migration', end: 'arrived', ...last } as GuestMove];
+  // Only the guest's own last operation counts.
+  const moves = [
+    { vmid: 102, how: 'halt' },
+    { vmid: 102, end: 'stayed' },
+    { vmid: 102, ...last },
+    { vmid: 103, end: 'stayed' },
+  ];
+  const guests = last === undefined ? [] : moves.map((move) => ({ how: 'live-migration', end: 'arrived', ...move }) as GuestMove);
   return listChangesToHandOver({ temporaryChanges, guests }, { node: 'pve2', kind }).map((change) => change.kind);
 }
 
@@ -33,4 +40,46 @@ test('keeps a guest that may not be running', () => {
   for (const last of [{ end: 'under-way' }, { end: 'stayed' }, { how: 'halt' }, { how: 'offline-migration' }] as const)
     assert.deepEqual(listKinds([moved], 'kernel', last), []);
   assert.deepEqual(listKinds([maintenance, { kind: 'ha-stopped', ...guest, requested: 'started' }]), []);
+});
+
+test('hands over the blocked LRM, a guest that HA has moved, and one that was moved for this node', () => {
+  const changes = [
+    { kind: 'lrm-blocked', node: 'pve2' },
+    { kind: 'ha-moved', ...guest },
+    { ...moved, home: 'pve3', onBehalfOf: 'pve2' },
+  ] as const;
+  assert.deepEqual(listKinds(changes), ['lrm-blocked', 'ha-moved', 'guest-moved']);
+  assert.deepEqual(listKinds(changes, 'kernel', { end: 'stayed' }), ['lrm-blocked']);
+});
+
+test('keeps the flag, trial and guests of another node, and a guest that was asked to shut down', () => {
+  const other = { ...guest, home: 'pve3' };
+  const changes = [
+    { kind: 'noout', node: 'pve3' },
+    { ...trial, node: 'pve3' },
+    { kind: 'ha-moved', ...other },
+    { ...moved, askedAtMs: 1 },
+  ] as const;
+  assert.deepEqual(listKinds(changes), []);
+  assert.deepEqual(listKinds([maintenance, { kind: 'ha-stopped', ...other, requested: 'started' }]), ['ha-maintenance']);
+});
+
+test('hands over a stopped guest only if it has failed to start on the node', () => {
+  const stopped = { kind: 'guest-stopped', ...guest } as const;
+  const failedStart = { how: 'start', end: 'stayed', from: 'pve2' } as const;
+  assert.deepEqual(listKinds([stopped], 'kernel', failedStart), ['guest-stopped']);
+  assert.deepEqual(
+    listKinds(
+      [
+        { ...stopped, home: 'pve3' },
+        { ...stopped, onBehalfOf: 'nas' },
+      ],
+      'kernel',
+      failedStart,
+    ),
+    [],
+  );
+  assert.deepEqual(listKinds([stopped]), []);
+  for (const other of [{ how: 'halt' }, { end: 'under-way' }, { from: 'pve3' }] as const)
+    assert.deepEqual(listKinds([stopped], 'kernel', { ...failedStart, ...other }), []);
 });

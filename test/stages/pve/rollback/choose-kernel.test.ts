@@ -26,6 +26,38 @@ const rows: readonly Row[] = [
     { from: older, to: oldest },
   ],
   ["never returns to Debian's kernel", { installed: [newest, '6.12.48+deb13-amd64'] }, {}, /no earlier kernel/],
+  [
+    'takes back the update to which a run has moved the pin',
+    { running: older, expected: older, pinned: true, rollbackPin: { ...rollbackPin, isMoved: true } },
+    {},
+    { from: older, to: oldest },
+  ],
+  [
+    'does not stay on a kernel that is no longer installed',
+    { running: older, installed: [newest, oldest] },
+    {},
+    { from: older, to: oldest },
+  ],
+  [
+    "follows a person's pin on the kernel to which the node fell back",
+    { running: older, expected: older, pinned: true },
+    {},
+    { from: newest, to: older, keepsPin: true },
+  ],
+  [
+    "refuses a person's pin on another kernel after a fallback",
+    { running: older, expected: oldest, pinned: true },
+    {},
+    /someone has pinned/,
+  ],
+  [
+    'lists the kernels if all earlier ones are rejected',
+    { installed: [newest, older] },
+    { rejected: [older] },
+    /: 6\.17\.4-2-pve, 6\.14\.11-4-pve \(rejected\)$/,
+  ],
+  ['never returns to a debug kernel', { installed: [newest, '6.14.11-4-pve-dbg'] }, {}, /no earlier kernel/],
+  ['refuses a running debug kernel', { running: '6.17.4-2-pve-dbg' }, {}, /does not run a kernel from Proxmox/],
   ['refuses a foreign kernel', { running: '6.12.48+deb13-amd64' }, {}, /does not run a kernel from Proxmox/],
 ];
 
@@ -39,6 +71,6 @@ for (const [title, kernel, facts, expected] of rows)
       isTrialPin: false,
       ...facts,
     });
-    if (expected instanceof RegExp) assert.match(choice.kind === 'refused' ? choice.headline : '', expected);
+    if (expected instanceof RegExp) assert.match(choice.kind === 'refused' ? `${choice.headline} | ${choice.evidence}` : '', expected);
     else assert.deepEqual(choice, { kind: 'kernel', ...expected });
   });
