@@ -13,7 +13,6 @@ import {
 import type { DrainStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { findFailedHaServices, listHaServices } from '../discovery/ha-settled.ts';
-import { isHaInUse } from '../discovery/node-selectors.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { formatLogHint, type Situation, findRunningTask } from './situation.ts';
 
@@ -100,14 +99,15 @@ export function findHaMoveThatKeepsFailing(
   return undefined;
 }
 
-/** Returns one line for each HA guest on the node whose migration has failed. */
-export function describeFailedHaMoves({ id, node }: DrainStep, situation: Situation): readonly string[] {
-  if (!isHaInUse(situation.cachedCluster)) return [];
-  return situation.observed.cluster().guests.flatMap((guest) => {
-    const tasks = guest.node === node && isRunningHaGuest(guest) ? listFailedTasks(guest, id, situation) : [];
-    if (tasks.length === 0) return [];
-    return [`${formatGuestTitle(guest)}: ${formatFailures(tasks, situation)}${formatLogHint(situation, guest.vmid, 'ha')}`];
-  });
+/** Returns `undefined` unless the HA manager has failed to move this guest off the node. */
+export function describeFailedHaMove(guest: GuestFacts, { id, node }: DrainStep, situation: Situation): string | undefined {
+  const tasks = guest.node === node && isRunningHaGuest(guest) ? listFailedTasks(guest, id, situation) : [];
+  if (tasks.length === 0) return undefined;
+  return `${formatGuestTitle(guest)}: ${formatFailures(tasks, situation)}${formatLogHint(situation, guest.vmid, 'ha')}`;
+}
+
+export function formatFailedMoveAdvice(vmid: number): string {
+  return `fix the cause, or allow proxroll to shut the guest down (guests.policy.${vmid}: shutdown)`;
 }
 
 function isRunningHaGuest(guest: GuestFacts): boolean {
@@ -142,6 +142,6 @@ function formatFailures(tasks: readonly ClusterTask[], { observed }: Situation):
 
 function createHaMovePause(headline: string, { vmid }: GuestFacts, tasks: readonly ClusterTask[], situation: Situation): PauseError {
   const evidence = formatFailures(tasks, situation);
-  const advice = `fix the cause, or allow proxroll to shut the guest down (guests.policy.${vmid}: shutdown)${formatLogHint(situation, vmid, 'ha')}`;
+  const advice = `${formatFailedMoveAdvice(vmid)}${formatLogHint(situation, vmid, 'ha')}`;
   return new PauseError('drain.refused', { headline, evidence, advice: (retry) => `${advice}; then: ${retry}` });
 }

@@ -8,8 +8,8 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';
+import { formatManualDrainAdvice, listDrainObstacles } from '../guest-decisions/drain-obstacles.ts';
 import { assessEvacuation } from '../guest-decisions/evacuation-status.ts';
-import { describeFailedHaMoves } from '../guest-decisions/ha-failures.ts';
 import { limitToPrefetchBatch, listFirstGuestsToMove } from '../migration/drain-prefetch.ts';
 import { runHooksBeforeGuestOperation } from '../migration/guest-hooks.ts';
 import { getMigrationResultsByStep, guestMoverPollIntervalMs, moveGuests } from '../migration/mover.ts';
@@ -37,9 +37,11 @@ export const drainHandler: StepHandler<DrainStep> = {
     const session = createDrainSession(step, context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
     if (result.kind === 'reached') return;
-    const failures = await evaluateIfReadable((situation) => describeFailedHaMoves(step, situation), session);
-    const { reason } = drainHandler.onTimeout(step, [result.waitingFor, ...(failures ?? [])].join('; '));
-    session.memory = { pause: new PauseError('drain.deadline', reason), ...session.memory };
+    const obstacles = (await evaluateIfReadable((situation) => listDrainObstacles(step, situation), session)) ?? [];
+    const { reason } = drainHandler.onTimeout(step, [result.waitingFor, ...obstacles.flatMap(({ evidence }) => evidence ?? [])].join('; '));
+    const remedies = obstacles.map(({ advice }) => advice).join('; ');
+    const advice = obstacles.length === 0 ? reason.advice : (retry: string) => `${remedies}; then: ${retry}`;
+    session.memory = { pause: new PauseError('drain.deadline', { ...reason, advice }), ...session.memory };
     // The migrations and shutdowns in progress are still followed to their end. Each of them has its own timeout.
     await moveGuests(goal, session, Number.POSITIVE_INFINITY);
   },
@@ -53,7 +55,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'drain.deadline',
     (node) => `timed out while moving guests off ${node}`,
-    (node, retry) => `migrate the remaining guests off ${node} manually, then: ${retry}`,
+    (node, retry) => `${formatManualDrainAdvice(node)}; then: ${retry}`,
   ),
 };
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ClusterTask } from '../../../../src/clients/proxmox/pvesh.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import {
-  describeFailedHaMoves,
+  describeFailedHaMove,
   findHaContainerStuckStopped,
   findHaGuestStuckOnLock,
   findHaMoveThatKeepsFailing,
@@ -132,14 +132,18 @@ testPauses(
 test('describes the failed moves of the running HA guests on the node', () => {
   const guests = [vm, on('pve1', 102, underHa), on('pve2', 103, underHa), on('pve1', 104), on('pve1', 105, underHa)];
   const tasks = [101, 102, 102, 103, 104].map((vmid) => task('qmigrate', vmid, 'aborted'));
-  assert.deepEqual(describeFailedHaMoves(drainStep, buildDrainSituation(withTasks(guests, tasks))), [
-    'vm 101: its migration has failed once: aborted; see pve1:/var/lib/proxroll/runs/r1/guest-101-ha.log',
-    'vm 102: its migration has failed 2 times: aborted',
-  ]);
+  const situation = buildDrainSituation(withTasks(guests, tasks));
+  assert.deepEqual(
+    guests.flatMap((guest) => describeFailedHaMove(guest, drainStep, situation) ?? []),
+    [
+      'vm 101: its migration has failed once: aborted; see pve1:/var/lib/proxroll/runs/r1/guest-101-ha.log',
+      'vm 102: its migration has failed 2 times: aborted',
+    ],
+  );
 });
 
 test('does not look for failed HA moves without HA', () =>
-  assert.deepEqual(describeFailedHaMoves(drainStep, buildDrainSituation({ facts: { cluster: neverAsked } })), []));
+  assert.equal(describeFailedHaMove(on('pve1', 101), drainStep, buildDrainSituation({ facts: { tasks: neverAsked } })), undefined));
 
 test('only failed migrations of the guest since the start of the step count', () => {
   const tasks = [
