@@ -156,7 +156,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'ceph.restart': { repair: 'journalctl -u' },
   'upgrade.failed': { repair: 'dpkg --configure -a' },
   'upgrade.deadline': { repair: 'Resume when it has finished' },
-  'upgrade.incomplete': { repair: 'finish the upgrade manually' },
+  'upgrade.incomplete': { repair: 'release held packages and repair dpkg' },
   'guard.failed': { repair: 'systemctl list-timers' },
   'trial.failed': [{ scenario: 'firmware-refuses-to-try-a-kernel', setting: 'new_kernel: boot' }],
   'rollback.failed': { repair: 'Follow the advice in the pause message' },

@@ -180,15 +180,16 @@ export const createAptUpgradeHandler = (
             advice: formatInterruptionAdvice(step.node),
             again: true,
           };
+        // dpkg fails again in the same way as long as the cause is there.
         const fix =
           findFailedAptHook(state.log) === undefined
-            ? formatDpkgRepairCommands('')
-            : `${aptHookFailureAdvice}; ${formatDpkgRepairCommands('')}`;
+            ? `find and fix the cause, then on ${step.node}:`
+            : `on ${step.node}: ${aptHookFailureAdvice};`;
         const log = formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', step.node));
         throw new PauseError('upgrade.failed', {
           headline: `${step.set.isDowngrade === true ? 'the downgrade' : 'apt-get dist-upgrade'} failed on ${step.node}`,
           evidence: state.cause,
-          advice: (retry) => `on ${step.node}: ${fix}; the full log is ${log}; then: ${retry}`,
+          advice: (retry) => `${fix} ${formatDpkgRepairCommands('')}; the full log is ${log}; then: ${retry}`,
         });
       }
       default:

@@ -23,6 +23,9 @@ import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { mayRepairDpkg } from './dpkg-repair.ts';
 import { buildPackageLockWaitResult } from './systemd-job.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
+import { posixQuoteAll } from '../../model/text/posix-quote.ts';
+import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { removeSystemdJob } from './systemd-job.ts';
 import { readWantedPackages } from './pending-packages.ts';
 
 /**
@@ -96,15 +99,22 @@ export async function verifyUpgrade(
   // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
   if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, evidence, again: true };
   const held = await listHeldPackages(missing, node, context);
-  const byHand = set.isDowngrade === true ? `apt-get --no-remove install ${(set.chosen ?? []).join(' ')}` : 'apt-get dist-upgrade';
+  // A finished job would keep the resumed step from running apt again.
+  if (unit === 'succeeded' && missing.length > 0) await removeSystemdJob(shell, upgradeUnitName(context.state().run), 'succeeded');
+  // The next attempt installs what is missing. An upgrade by hand would also install the rejected versions and the kernels that wait.
+  const fixes = [
+    ...(held.length === 0 ? [] : [`apt-mark unhold ${posixQuoteAll(held)}`]),
+    ...(audit.value === '' ? [] : [formatDpkgRepairCommands(audit.value)]),
+  ];
+  const repair = fixes.length === 0 ? 'apt-get -s dist-upgrade, to see what keeps these packages back' : fixes.join('; ');
+  const alternative = held.length === 0 ? '' : '; or, to keep the hold: proxroll cancel';
   throw new PauseError('upgrade.incomplete', {
     headline:
       unit !== 'succeeded'
         ? `the upgrade of ${node} was interrupted`
         : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
     evidence,
-    advice: (retry) =>
-      `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; ${byHand}` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: ${retry}`,
+    advice: (retry) => `on ${node}: ${repair}; then: ${retry}${alternative}`,
   });
 }
 
