@@ -46,7 +46,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'drain.deadline': {
     means: 'The node was not evacuated in time (`deadlines.drain`, `deadlines.guest`). Any migration that is in progress keeps running.',
-    fix: 'Follow the migration with `qm status VMID --verbose`. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.',
+    fix: 'The pause message names the obstacle of each guest if one is known: a lock, a failing migration, or an HA container that does not shut down. Otherwise follow the migration with `qm status VMID --verbose`. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.',
   },
   'guest.lost': {
     means: 'A guest that was running has stopped or cannot be found. No other guest is changed while the run is paused.',
@@ -71,7 +71,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'upgrade.failed': {
     means:
       '`apt-get dist-upgrade` failed on a node. Do not reboot that node or patch any other node until dpkg is repaired. The node stays evacuated and in maintenance mode.',
-    fix: 'Run `dpkg --configure -a; apt-get -f install` on that node. When `dpkg --audit` prints nothing, resume the run.',
+    fix: 'Fix the error that the log shows, and run `dpkg --configure -a; apt-get -f install` on that node. When `dpkg --audit` prints nothing, resume the run.',
     more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
   },
   'upgrade.deadline': {
@@ -81,7 +81,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'upgrade.incomplete': {
     means:
       'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot the node until the upgrade is complete.',
-    fix: 'Run `apt-get -s dist-upgrade` and `dpkg --audit` on the node to see what is missing, then finish the upgrade manually.',
+    fix: 'Run the commands in the pause message, which release held packages and repair dpkg, and resume the run. It installs what is missing. An `apt-get dist-upgrade` by hand would also install rejected versions and kernels that wait.',
   },
   'hook.failed': {
     means: 'One of your hooks failed, timed out, was still not ready after `retry_minutes`, or has a program that proxroll does not trust.',
@@ -138,7 +138,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
-    fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. When the node is healthy, resume the run. If something is gone for good, such as an interface, a pool or a Ceph daemon, accept that with the `proxroll resume --accept` command in the pause message.',
+    fix: 'Check the node with `pvecm status`, `systemctl --failed`, `pvesm status` and `ceph -s`. If no node reaches a storage, check its server and the route to it; the pause message names a stopped guest that is known to provide it. When the node is healthy, resume the run. If something is gone for good, such as an interface, a pool or a Ceph daemon, accept that with the `proxroll resume --accept` command in the pause message.',
     more: 'proxroll checks cluster membership, services, storages, configured interfaces, corosync links, the clock, ZFS pools, HA and Ceph on the node, and the syntax of the web interface scripts that the upgrade has replaced. The time spent starting guests does not count towards the deadline, and neither do up to six hours of Ceph recovery or ZFS resilvering.',
   },
   'rejoin.kernel-error': {

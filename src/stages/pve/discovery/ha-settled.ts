@@ -54,14 +54,13 @@ const checkStatusAdvice = 'check the output of ha-manager status, then: proxroll
 /** Finds HA services in the `error` state. They failed during this run, because a run cannot start while any service is in that state. */
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
   const services = listHaServices(cluster).filter(({ state, requested }) => state === 'error' && requested !== 'ignored');
-  const [first] = services;
-  if (first === undefined) return undefined;
-  const setStateCommand = `ha-manager set ${first.sid} --state`;
+  if (services.length === 0) return undefined;
+  const resets = services.map(({ sid }) => `ha-manager set ${sid} --state disabled, and ha-manager set ${sid} --state started`);
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     evidence: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
     progress: services.map(({ sid }) => sid),
-    advice: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
+    advice: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${resets.join('; ')}; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
   };
@@ -141,11 +140,11 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
   return guests.known ? guests.value.filter((guest) => sids.has(getHaServiceId(guest))) : [];
 }
 
-/** Returns instructions for unlocking the first locked guest in the list, or `undefined` if none is locked. */
+/** Returns instructions for unlocking the locked guests in the list, or `undefined` if none is locked. */
 function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
-  const locked = guests.find(({ lock }) => lock !== undefined);
-  if (locked === undefined) return undefined;
-  return `make sure that no task is using the locked guest, then on ${locked.node}: ${formatUnlockCommand(locked)}; then: `;
+  const commands = guests.flatMap((guest) => (guest.lock === undefined ? [] : [`on ${guest.node}: ${formatUnlockCommand(guest)}`]));
+  if (commands.length === 0) return undefined;
+  return `make sure that no task is using the locked ${commands.length === 1 ? 'guest' : 'guests'}, then ${commands.join('; ')}; then: `;
 }
 
 function formatLock({ lock }: GuestFacts): string {

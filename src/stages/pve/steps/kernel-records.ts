@@ -24,6 +24,8 @@ declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     /** The boot id of each node that this process has seen come back from its reboot. */
     bootIdsAfterReboot?: Map<string, string>;
+    /** The nodes that have recovered, except for storages whose server or router is a stopped guest on another node. */
+    nodesAwaitingStoppedGuests?: Set<string>;
   }
 }
 
@@ -133,6 +135,7 @@ export async function learnFromPause(pause: PauseError, node: string, context: R
   const status = steps.get(buildNodeStepId(node, 'reboot'))?.status;
   const cause = (status === 'done' ? causesAfterReboot : status === 'in-flight' ? causesDuringReboot : {})[pause.code];
   if (cause === undefined) return pause;
+  if (pause.code === 'rejoin.deadline' && context.perRun.nodesAwaitingStoppedGuests?.has(node) === true) return pause;
   const detail = cause === 'errors' ? pause.reason.evidence : pause.reason.headline;
   return addKernelAdvice(pause, await recordKernelFailure(node, { cause, detail }, context));
 }

@@ -267,13 +267,13 @@ export function listHaRecoveryProblems(node: string, ha: HaFacts, isLrmBlocked =
   ];
 }
 
-/** Returns instructions for clearing an HA service on the node that is in the `error` state, if there is one. */
+/** Returns instructions for clearing the HA services on the node that are in the `error` state, if there are any. */
 export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefined {
   const services = ha.kind === 'unused' ? [] : ha.services;
-  const lost = services.find((service) => service.node === node && service.state === 'error');
-  return lost === undefined
-    ? undefined
-    : `find the cause in the task log and clear the error: ${formatClearHaErrorHint(lost.sid)}; then: proxroll resume`;
+  const hints = services.flatMap((service) =>
+    service.node === node && service.state === 'error' ? [formatClearHaErrorHint(service.sid)] : [],
+  );
+  return hints.length === 0 ? undefined : `find the cause in the task log and clear the error: ${hints.join('; ')}; then: proxroll resume`;
 }
 
 function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly RecoveryProblem[]): readonly RecoveryProblem[] {

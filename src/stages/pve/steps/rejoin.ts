@@ -47,6 +47,7 @@ import { protectReturningGuests } from '../../../gates/undrain.ts';
 import { listReturningGuests } from './returning-guests.ts';
 import { formatFirstErrors, formatNewKernelErrors } from './kernel-errors.ts';
 import { findUpgradeDamage } from './upgrade-damage.ts';
+import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
 
 const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
@@ -113,8 +114,13 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
     const evidence = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
-    const repair =
+    const outages = open.flatMap((problem) => clusterView.outages.get(problem) ?? []);
+    const isCausedElsewhere = outages.filter((outage) => isProvidedByOtherNode(outage, step.node)).length === open.length;
+    (context.perRun.nodesAwaitingStoppedGuests ??= new Set())[isCausedElsewhere ? 'add' : 'delete'](step.node);
+    const nodeRepair =
       ha.advice ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.advice ?? findCephAdvice(step.node, ceph) ?? damage.advice;
+    const otherRepair = outages.length === open.length ? 'then: proxroll resume' : (nodeRepair ?? defaultAdvice);
+    const repair = outages.length === 0 ? nodeRepair : [...outages.map(({ advice }) => advice), otherRepair].join('; ');
     if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
       throw new PauseError('rejoin.deadline', {
         headline: describeUndrainFailure(step.node),
@@ -161,6 +167,10 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     advice: `review them with journalctl -k -p err on ${step.node}; if they are harmless: proxroll resume`,
     kernelErrors,
   });
+}
+
+function isProvidedByOtherNode({ stoppedProviders }: StorageOutage, node: string): boolean {
+  return stoppedProviders.length > 0 && stoppedProviders.every((guest) => guest.node !== node);
 }
 
 function toCephProblems({ problems, expendable = [] }: CephRecoveryStatus): readonly RecoveryProblem[] {
@@ -285,6 +295,8 @@ interface ClusterCheckResult {
   readonly unreachableStorages: readonly string[];
   readonly broadcast: QueryResult<PvestatdClusterStatus>;
   readonly problems: readonly RecoveryProblem[];
+  /** Explains those of the problems that are the outage of a storage on all nodes. */
+  readonly outages: ReadonlyMap<RecoveryProblem, StorageOutage>;
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
 
@@ -301,17 +313,21 @@ async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, c
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
   const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedStorageOutages(before, now.resources.value) : [];
   const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
+  const cluster = context.getClusterState();
+  const isLone = cluster.membership.kind === 'lone';
+  const problems = listClusterRecoveryProblems(node, expected, now, waiting, isLone, listNodesWithout('patch', context.runtime.config));
+  const { storages = [], guests = [] } = now.resources.known ? now.resources.value : {};
+  const stopped = guests.flatMap(({ name = '', ...guest }) => (guest.status === 'stopped' ? [{ ...guest, name }] : []));
+  const outages = problems.flatMap((problem) => {
+    const [storage] = problem.key?.kind === 'storage' ? problem.key.names : [];
+    const outage = storage === undefined ? undefined : explainStorageOutage(storage, storages, stopped, cluster);
+    return outage === undefined ? [] : [[problem, outage] as const];
+  });
   return {
     unreachableStorages,
     broadcast: files.broadcast,
-    problems: listClusterRecoveryProblems(
-      node,
-      expected,
-      now,
-      waiting,
-      context.getClusterState().membership.kind === 'lone',
-      listNodesWithout('patch', context.runtime.config),
-    ),
+    problems,
+    outages: new Map(outages),
     down: now.resources.known ? listStoppedOnbootGuests(node, before, now.resources.value, waiting) : [],
   };
 }

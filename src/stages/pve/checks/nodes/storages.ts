@@ -7,6 +7,8 @@ import {
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { explainStorageOutage } from './storage-outage.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 
 /** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
@@ -18,6 +20,7 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, allHosts,
   const stopped = (scope.temporaryChanges ?? []).flatMap((change) =>
     change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.vmid] : [],
   );
+  const stoppedGuests = valueOrDefault(cluster.guests, []).filter(({ status }) => status.known && status.value.kind === 'stopped');
   return rows
     .filter((row) => !row.available && online.includes(row.node))
     .map((row) => {
@@ -27,7 +30,8 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, allHosts,
       const isUnreported = services?.known === true && ['failed', 'inactive'].includes(services.value['pvestatd'] ?? '');
       const repair = isUnreported
         ? `pvestatd reports the status of storages, but is not running; on ${row.node}: systemctl start pvestatd`
-        : `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`;
+        : (explainStorageOutage(row.storage, rows, stoppedGuests, cluster)?.advice ??
+          `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`);
       return {
         severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
