@@ -104,3 +104,27 @@ test('notices a cancelled run that leaves a node in HA maintenance', async () =>
   );
   assert.match(listCancellationProblems(result, false).join('\n'), /pve2.* maintenance/);
 });
+
+const stoppedRouter = (route: string) => `guests: { 110: { name: gate, on: pve1 }, 111: { on: pve3, storage: remote } }
+storages: { remote: { type: nfs, server: 198.51.100.5 } }
+routes: [{ through: 110, to: 198.51.100.5${route} }]
+only: [pve2]
+do: [{ when: pve2 goes down, person: kills-guest, guest: 110 }]`;
+
+const findFirstPause = ({ log }: ScenarioResult): string => log.find((line) => line.includes('run paused')) ?? '';
+
+test('starts the stopped router that a pause names, which does not blame the new kernel', async () => {
+  const result = await runWithOperator(stoppedRouter(''));
+  assert.deepEqual(result.problems, []);
+  assert.match(findFirstPause(result), /on pve2; next: storage remote needs vm 110 \(gate\), which is stopped: run qm start 110 on pve1; /);
+  assert.doesNotMatch(findFirstPause(result), /rollback/);
+});
+
+test('looks for the server and the route of a storage that no node reaches', async () => {
+  const result = await runWithOperator(stoppedRouter(', hidden: true'));
+  assert.deepEqual(result.problems, []);
+  assert.match(
+    findFirstPause(result),
+    /next: make storage remote available again, because no node reaches it; check its server 198\.51\.100\.5 /,
+  );
+});

@@ -237,9 +237,10 @@ const scenarioDefaults: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' |
 };
 
 async function findProblems(result: ScenarioResult, scenario: Scenario, main: AgentMain): Promise<readonly string[]> {
-  const { ending, earlierEndings, problems, cancelledAt } = result;
+  const { ending, earlierEndings, problems, adviceProblems, cancelledAt } = result;
   const broken = [
     ...problems.filter((text) => text.startsWith('invariant')),
+    ...adviceProblems,
     ...[...earlierEndings, ending].flatMap(findUnexpectedFailure),
   ];
   if (cancelledAt !== undefined) return [...broken, ...listCancellationProblems(result, true)];
@@ -257,7 +258,7 @@ async function findProblems(result: ScenarioResult, scenario: Scenario, main: Ag
       getWindowWaitMs: createWindowWait(scenario.config),
     },
   });
-  return baseline.ending.kind === 'finished' ? [...broken, ...problems.filter((text) => !text.startsWith('invariant'))] : broken;
+  return baseline.ending.kind === 'finished' ? [...new Set([...broken, ...problems])] : broken;
 }
 
 /** A run may fail only if it cannot query the cluster at the start or cannot write its journal. Any other obstacle must pause it. */

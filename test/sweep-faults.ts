@@ -12,7 +12,7 @@ import { createWindowWait } from '../sim/scenario/window-wait.ts';
 import { listCancellationProblems } from './cancelled-runs.ts';
 import { type Fault, type FaultContext, injectFault } from '../sim/faults/fault.ts';
 import { nodeFaults } from '../sim/faults/node.ts';
-import { createSimOperator } from '../sim/scenario/operator.ts';
+import { SimOperator } from '../sim/operator/operator.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
 import type { ResumePolicy } from '../sim/scenario/runner-types.ts';
@@ -179,7 +179,8 @@ function findProblems(
  * The simulated operator follows a pause's advice after ten minutes and resumes. Eight attempts outlast the longest wait in any scenario.
  */
 function buildResumePolicy(config: Scenario['config']): ResumePolicy {
-  return { afterMs: 600_000, times: 8, repair: createSimOperator(config) };
+  const operator = new SimOperator(config);
+  return { afterMs: 600_000, times: 8, repair: (context, _ending, problems) => operator.respond(context, problems) };
 }
 
 function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {

@@ -1,8 +1,10 @@
 /** The options and outcomes of the scenario runner. */
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { FaultContext, OperatorAction } from '../faults/fault.ts';
+import type { PrintedProblem } from '../operator/advice.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
+import type { World } from '../world/world.ts';
 
 /** How one agent process ended. `leaving` means that it is waiting for its own node to reboot. */
 export interface AgentExit {
@@ -51,8 +53,14 @@ export interface ResumePolicy {
   readonly times: number;
   /** Restarts before this time do not count towards `times`. */
   readonly gracePeriodMs?: number;
-  /** Repairs the cause of the failure, and decides how to continue. Without it, the run is resumed. */
-  readonly repair?: (context: FaultContext, ending: ScenarioEnding) => OperatorDecision;
+  /** Responds to the problems that proxroll has printed, and decides how to continue. Without it, the run is resumed. */
+  readonly repair?: (
+    context: FaultContext,
+    ending: ScenarioEnding,
+    problems: readonly PrintedProblem[],
+  ) => OperatorDecision | Promise<OperatorDecision>;
+  /** Lists what was wrong with the advice. `unanswered` holds the problems with which the scenario has ended. */
+  readonly judge?: (world: World, unanswered: readonly PrintedProblem[]) => readonly string[];
   /**
    * Returns the time until the next maintenance window, if that is all that this ending waits for. The timer then resumes a paused run
    * without the operator.

@@ -25,7 +25,7 @@ import { SeededRandom } from '../runtime/random.ts';
 import type { ScenarioAction, Scenario } from './scenario.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
 import { ActionScheduler } from './action-scheduler.ts';
-import type { ScenarioEnding, AgentExit, ResumePolicy, ScenarioRunOptions } from './runner-types.ts';
+import type { ScenarioEnding, AgentExit, OperatorDecision, ResumePolicy, ScenarioRunOptions } from './runner-types.ts';
 import { SimulationStuckError, VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
@@ -33,6 +33,7 @@ import { saveUndrainRequest } from '../../src/engine/lifecycle/undrain-request.t
 import { operatorFaults } from '../faults/operator.ts';
 import { captureHandover } from '../invariants/drain.ts';
 import { capturePatchStates } from '../invariants/nodes.ts';
+import { parseProblemLine, type PrintedProblem } from '../operator/advice.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 
 /** The program under test. It is called once for each agent process. */
@@ -76,6 +77,8 @@ export interface ScenarioResult {
   readonly problems: readonly string[];
   /** The entries of `problems` that describe a broken invariant. */
   readonly brokenInvariants: readonly string[];
+  /** The entries of `problems` that describe advice which did not help, or an obstacle that the run has made for itself. */
+  readonly adviceProblems: readonly string[];
   /** The entries of `problems` that describe a trigger that never fired. */
   readonly unfiredTriggers: readonly string[];
   readonly world: World;
@@ -150,7 +153,13 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   let rollback: RollbackRequest | undefined;
   /** The current week of a scenario with `weeks`, and the number of journal entries at its start. */
   let week = { number: 1, journalLength: 0, isNextScheduled: false };
-  const printAgentLine = (line: string): void => print('agent', line);
+  /** The problems that the agent has printed, oldest first. */
+  const printedProblems: PrintedProblem[] = [];
+  const printAgentLine = (line: string): void => {
+    print('agent', line);
+    const problem = options.resumePolicy === undefined ? undefined : parseProblemLine(line);
+    if (problem !== undefined) printedProblems.push(problem);
+  };
 
   const logRequestError = (error: unknown): void => printAgentLine(`not told: ${String(error)}`);
 
@@ -338,27 +347,35 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     world.timers.after(ms, fireTimer);
   };
   /** The operator leaves a running agent alone and waits for a node that is down. A later failure schedules its own restart. */
-  const startAgain = (policy: ResumePolicy, ending: ScenarioEnding, afterMs = policy.afterMs): void => {
-    const ended = earlierEndings.length;
+  const startAgain = (policy: ResumePolicy, ending: ScenarioEnding, afterMs = policy.afterMs, ended = earlierEndings.length): void => {
     world.timers.after(afterMs, () => {
       if (hasGivenUp || earlierEndings.length !== ended) return;
-      const { drainedNode, differences } = ending.kind === 'paused' ? ending : {};
+      const drainedNode = ending.kind === 'paused' ? ending.drainedNode : undefined;
       // The operator undrains a node only after the work that the scenario does on it.
-      if (!agent.alive && (drainedNode === undefined || delayed.size === 0 || cancellation !== undefined)) {
-        // Only the operator's own attempts count, because a fault may also restart the service.
-        if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
-        const decision = policy.repair?.(context, ending);
-        if (decision === 'start-over' && cancellation === undefined) isStartingOver = true;
-        if (lateFailure === 'pending') lateFailure = 'repaired';
-        if ((isStartingOver || cancellation !== undefined) && hasUnfinishedRun())
-          injectFault(context, operatorFaults.acts({ kind: 'abandons' }));
-        else if (typeof decision === 'object' && cancellation === undefined) injectFault(context, operatorFaults.acts(decision));
-        else if (drainedNode === undefined) agent.start();
-        else injectFault(context, operatorFaults.acts({ kind: 'undrains', node: drainedNode, ids: differences }));
-      }
-      startAgain(policy, ending);
+      if (agent.alive || (drainedNode !== undefined && delayed.size > 0 && cancellation === undefined)) return startAgain(policy, ending);
+      // Only the operator's own attempts count, because a fault may also restart the service.
+      if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
+      const { starts } = agent;
+      void Promise.resolve(policy.repair?.(context, ending, selectProblemsOfEnding(printedProblems, ending))).then((decision) => {
+        if (agent.starts === starts) continueRun(decision, drainedNode);
+        startAgain(policy, ending, policy.afterMs, ended);
+      }, failScenario);
     });
   };
+  const continueRun = (decision: OperatorDecision | undefined, drainedNode: string | undefined): void => {
+    if (decision === 'start-over' && cancellation === undefined) isStartingOver = true;
+    if (lateFailure === 'pending') lateFailure = 'repaired';
+    const action = typeof decision === 'object' && cancellation === undefined ? decision : undefined;
+    const perform = (chosen: OperatorAction): void => injectFault(context, operatorFaults.acts(chosen));
+    if ((isStartingOver || cancellation !== undefined) && hasUnfinishedRun()) perform({ kind: 'abandons' });
+    else if (drainedNode !== undefined && action?.kind === 'accepts') perform({ kind: 'undrains', node: drainedNode, ids: action.ids });
+    else if (action !== undefined) perform(action);
+    else if (drainedNode !== undefined) perform({ kind: 'undrains', node: drainedNode });
+    else agent.start();
+  };
+  let failScenario!: (error: unknown) => void;
+  /** Rejects if the simulated operator itself has a bug. */
+  const operatorFailure = new Promise<never>((_, reject) => (failScenario = reject));
   /**
    * Peers have reported that the agent's node is not back. If that node is up because its reboot never happened, the operator
    * restarts the agent.
@@ -421,7 +438,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       ...(event.type === 'run.finished' ? { patchStates: capturePatchStates({ facts: world.log.entries, world }) } : {}),
     });
   const onEvent = (event: RunEvent, line: string): void => {
-    print('agent', line);
+    printAgentLine(line);
     if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
     if (event.type === 'step.started' && event.step.endsWith('/reject')) rollback = undefined;
     if (event.type === 'run.paused' && event.code === 'node.drained' && scenario.drain !== undefined)
@@ -440,11 +457,13 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
 
   fire(triggers.atStart());
   agent.start();
-  const ending = await clock.drive(agent.done, options.limitMs ?? getTimeLimitMs(scenario)).catch((error: unknown): ScenarioEnding => {
-    if (!(error instanceof SimulationStuckError)) throw error;
-    if (waiting !== undefined) return waiting;
-    return { kind: world.node(scenario.ownNode).power === 'off' ? 'away' : 'stuck', why: error.message };
-  });
+  const ending = await clock
+    .drive(Promise.race([agent.done, operatorFailure]), options.limitMs ?? getTimeLimitMs(scenario))
+    .catch((error: unknown): ScenarioEnding => {
+      if (!(error instanceof SimulationStuckError)) throw error;
+      if (waiting !== undefined) return waiting;
+      return { kind: world.node(scenario.ownNode).power === 'off' ? 'away' : 'stuck', why: error.message };
+    });
   if (options.settleMs !== undefined) {
     agent.retire();
     await clock.pass(options.settleMs);
@@ -477,8 +496,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const unfiredTriggers = [...triggers.unfired, ...[...delayed].map(({ when }) => when.text)].map(
     (text) => `'${text}' never happened, so its fault was not injected`,
   );
+  const adviceProblems = options.resumePolicy?.judge?.(world, selectProblemsOfEnding(printedProblems, ending)) ?? [];
   const problems = [
     ...brokenInvariants,
+    ...adviceProblems,
     ...listUnmetExpectations(world, ending, scenario.expect),
     ...unfiredTriggers,
     ...calls.untriggered.map((title) => `the fault '${title}' matched no command, so it was not injected`),
@@ -489,6 +510,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     log,
     problems,
     brokenInvariants,
+    adviceProblems,
     unfiredTriggers,
     world,
     history,
@@ -498,6 +520,12 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     writes: agent.disk.writes,
     tookMs: clock.elapsed(),
   };
+}
+
+/** Returns the last printed line about each reason for this ending. A process that leaves a paused run alone does not repeat it. */
+function selectProblemsOfEnding(printed: readonly PrintedProblem[], ending: ScenarioEnding): readonly PrintedProblem[] {
+  const headlines = 'why' in ending ? [ending.why] : (ending.blockers ?? [ending.headline]);
+  return [...new Set(headlines)].flatMap((headline) => printed.filter((problem) => problem.headline === headline).slice(-1));
 }
 
 /** A node may stay drained for days, so the delays of a drain scenario do not count towards the time limit. */

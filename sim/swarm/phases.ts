@@ -5,7 +5,8 @@
  */
 import { agentFaults } from '../faults/agent.ts';
 import { injectFault, type FaultContext } from '../faults/fault.ts';
-import { createSimOperator } from '../scenario/operator.ts';
+import { SimOperator } from '../operator/operator.ts';
+import { listRecurringPauses, listSelfMadeObstacles } from '../operator/verdict.ts';
 import { SeededRandom, type RandomStream } from '../runtime/random.ts';
 import type { ResumePolicy, ScenarioRunOptions } from '../scenario/runner-types.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
@@ -36,6 +37,7 @@ export function buildSwarmPhases(
   const random = new SeededRandom(seed);
   const windowWait = createWindowWait(config);
   let hasHealed = false;
+  let healedAtMs = Number.POSITIVE_INFINITY;
   let isWaitingForWindow = false;
   const getWindowWaitMs: NonNullable<ResumePolicy['getWindowWaitMs']> = (context, ending) => {
     const waitMs =
@@ -47,6 +49,7 @@ export function buildSwarmPhases(
     const absenceLeftMs = scheduleAbsence(context, swarm, random.stream('absence'));
     context.world.timers.after(chaosPhaseMs, () => {
       hasHealed = true;
+      healedAtMs = context.world.timers.now();
       healAllFaults(context);
       context.world.timers.after(Math.max(settleMs, absenceLeftMs()), () => {
         if (!isWaitingForWindow) context.agent.start();
@@ -56,7 +59,7 @@ export function buildSwarmPhases(
   };
   const onEventFault = createEventFaultListener(swarm.after ?? {}, random.stream('event-faults'), () => hasHealed);
   const habit = createRollbackHabit(swarm.rollsBack, random.stream('rollback'));
-  const operate = createSimOperator(config, swarm);
+  const operator = new SimOperator(config, { ...swarm, mayRepair: () => hasHealed });
   return {
     limitMs: (swarm.timer === true ? 2 : 1) * dayMs + (swarm.absenceMs ?? 0),
     hooks: [startFaults],
@@ -69,7 +72,11 @@ export function buildSwarmPhases(
       times: maxChecks,
       isExpected: (ending) => ending.kind === 'paused' && ending.code === 'first-node.done',
       gracePeriodMs: chaosPhaseMs,
-      repair: (context, ending) => habit.decide(operate(context, ending), ending),
+      repair: async (context, ending, problems) => habit.decide(await operator.respond(context, problems), ending),
+      judge: (world, last) => [
+        ...listRecurringPauses(operator.attempts, last, healedAtMs),
+        ...listSelfMadeObstacles(operator.attempts, world),
+      ],
       getWindowWaitMs,
     },
     settleMs,

@@ -5,8 +5,8 @@
 import { z } from 'zod';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
-import type { OperatorHabits } from '../scenario/operator.ts';
-import { pauseEdits } from '../scenario/pause-edits.ts';
+import type { OperatorHabits } from '../operator/operator.ts';
+import { pauseEdits } from '../operator/pause-edits.ts';
 import { agentFaults } from '../faults/agent.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import { restoreOriginalFile } from '../faults/node.ts';

@@ -200,6 +200,7 @@ export class WorldLog {
   readonly commands: TimedWorldCommand[] = [];
   readonly #listeners = new Set<(fact: WorldLogEntry) => void>();
   readonly #timers: SimTimers;
+  #isOperatorTyping = false;
 
   constructor(timers: SimTimers) {
     this.#timers = timers;
@@ -217,10 +218,21 @@ export class WorldLog {
 
   /** An operator's migration uses the same program as proxroll's, at the instant when its fault is injected. It is left out. */
   recordCommand(command: WorldCommand): void {
+    if (this.#isOperatorTyping) return;
     const last = this.entries.at(-1);
     const manual = last?.atMs === this.#timers.now() ? getFaultEffect(last.event, 'moves-guest') : undefined;
     if (command.action === 'migrate' && command.vmid === manual?.vmid && command.to === manual.node) return;
     this.commands.push({ ...command, atMs: this.#timers.now(), at: this.entries.length });
+  }
+
+  /** Starts a program for an operator, whose commands are not proxroll's. */
+  withoutRecordingCommands<T>(start: () => T): T {
+    this.#isOperatorTyping = true;
+    try {
+      return start();
+    } finally {
+      this.#isOperatorTyping = false;
+    }
   }
 
   record(event: WorldEvent): void {

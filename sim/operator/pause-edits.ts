@@ -1,7 +1,6 @@
 /** Configuration edits that no pause asks for. Each may make the rest of the run do more than its plan announced. */
 import type { FaultContext } from '../faults/fault.ts';
-
-type RawConfig = Readonly<Record<string, unknown>>;
+import type { RawConfig } from './settings.ts';
 
 export const pauseEdits = ['node-hook', 'guest-hook', 'guest-policy'] as const;
 export type PauseEdit = (typeof pauseEdits)[number];

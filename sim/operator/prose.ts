@@ -1,0 +1,178 @@
+/** What the operator does about advice in words. The first row that matches an instruction applies. */
+import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
+import { guestFaults } from '../faults/guest.ts';
+import { nodeFaults } from '../faults/node.ts';
+import { operatorFaults } from '../faults/operator.ts';
+import { listServedStorageIds, repairRestartDamage } from '../faults/restart-damage.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { act, joinActions, listNamedGuests, listNamedNodes, repair } from './action.ts';
+import type { AdviceAction, AdviceActions, Situation } from './action.ts';
+import { runProgram } from './commands.ts';
+import { listRepairs } from './symptoms.ts';
+
+interface Instruction extends Situation {
+  /** The first group of the pattern. */
+  readonly name: string;
+  /** The machines that the instruction names, or else those in the headline. */
+  readonly nodes: readonly SimNode[];
+  readonly guests: readonly SimGuest[];
+}
+
+type Remedy = (instruction: Instruction) => AdviceActions;
+
+const remedies: readonly (readonly [RegExp, Remedy])[] = [
+  [/^fix the problems? (?:listed )?above/, repairEachProblem],
+  [
+    /^(?:fix (?:the cause|the error|what)|repair it|bring (?:it|them) back first)|, (?:and )?fix (?:what|the cause)/,
+    (it) => listRepairs(it),
+  ],
+  [/^find (?:and fix )?the cause(?! and bring)/, (it) => listRepairs(it) ?? []],
+  [/^make (?:the storage|storage (\S+)) available again/, restoreStorage],
+  [/^make sure that corosync-qdevice is connected|missing node or QDevice back/, restoreVotes],
+  [
+    /^(?:start \S+ and wait|switch \S+ on|check the console)|bring the node back|reachable again/,
+    ({ nodes, context }) => switchOn(nodes, context),
+  ],
+  [/bring (?:the missing|all) nodes/, ({ context }) => switchOn(context.world.nodes, context)],
+  [/reboot it manually into (\S+)|^select (\S+) in the boot menu/, bootKernel],
+  [/^reboot (\S+)$/, ({ nodes, context }) => nodes.map((node) => act(() => context.world.boot.cutPower(node, 'power', true)))],
+  [/^stop it$/, ({ problem, context }) => stopGuests(problem.headline.match(/(?:vm|ct) \d+[^;]* keeps /g)?.join() ?? '', context)],
+  [
+    /^stop those guests/,
+    ({ problem, context }) => stopGuests(problem.evidence.match(/its server is [^;]+; [^;]+/g)?.join() ?? '', context),
+  ],
+  [/^shut .+ down from inside the guest/, shutDownFromInside],
+  [/\bstart (?:it|them)(?: manually|$)/, ({ guests, context }) => guests.map((guest) => startGuest(guest, context))],
+  [/^migrate .+ manually/, migrateByHand],
+  [
+    /take \S+ out of \/etc\/fstab/,
+    ({ nodes, context }) => nodes.map(({ name }) => repair(() => nodeFaults.needsNoDisk(name).inject(context))),
+  ],
+  [/name to \/etc\/hosts/, ({ nodes, context }) => nodes.map(({ name }) => repair(() => nodeFaults.findsName(name).inject(context)))],
+  [/blocks the reboot, and wait/, ({ nodes }) => nodes.map((node) => repair(() => (node.rebootBlocked = false)))],
+  [/^check that process on \S+ and wait/, ({ nodes }) => nodes.map(({ apt }) => repair(() => apt.unlock()))],
+  [/^start (?:the OSDs of|each OSD)/, ({ nodes }) => nodes.map((node) => repair(() => (node.osdsDown = false)))],
+  [/compare their repositories/, (it) => (haveEqualRepositories(it) ? [] : undefined)],
+  [/recent replica/, ({ guests, context }) => guests.map((guest) => act(() => replicate(guest, context)))],
+  [/^make sure that no task is using/, ({ guests, context }) => (guests.some((guest) => hasRunningTask(guest, context)) ? undefined : [])],
+  [/^raise deadlines\.run/, () => [{ kind: 'set', path: ['deadlines', 'run'], value: 14 * 24 * 60 }]],
+  // These only ask the operator to read something or to wait, or they state a fact.
+  [/^(?:check|review|see|find out|investigate|wait|no action|if they are harmless|to see) |^wait:|^on \S+, check/, () => []],
+  [
+    /^(?:the full log|proxroll\.timer will|a resumed run|any guests that|a guest keeps|after a power cycle|start a new run|it may )/,
+    () => [],
+  ],
+];
+
+/** Returns `'unknown'` if no row matches. */
+export function interpretProse(text: string, situation: Situation): AdviceActions | 'unknown' {
+  const { context, problem } = situation;
+  const pick = <T>(list: (from: string, context: FaultContext) => readonly T[]): readonly T[] =>
+    list(text, context).length > 0 ? list(text, context) : list(problem.headline, context);
+  for (const [pattern, remedy] of remedies) {
+    const match = pattern.exec(text);
+    if (match !== null)
+      return remedy({ ...situation, name: match[1] ?? match[2] ?? '', nodes: pick(listNamedNodes), guests: pick(listNamedGuests) });
+  }
+  return 'unknown';
+}
+
+/** Lines that begin with "suspect" are guesses at the cause, and not problems. */
+function repairEachProblem(situation: Situation): AdviceActions {
+  const problems = situation.problem.evidence.split('; ').filter((text) => !text.startsWith('suspect'));
+  return joinActions(problems.map((text) => listRepairs(situation, text)));
+}
+
+/** Told to look at the storage itself, the operator also finds the guest that serves or routes it. */
+function restoreStorage({ name, problem, context }: Instruction): AdviceActions {
+  const { world } = context;
+  const ids = name === '' ? [...problem.headline.matchAll(/storage (\S+) is not/g)].map(([, id]) => id) : [name];
+  return world.storages.all
+    .filter(({ id }) => ids.includes(id))
+    .flatMap(({ id, server }) => {
+      const isRouter = ({ vmid }: SimGuest) => world.spec.routes?.some(({ through, to }) => through === vmid && to === server) === true;
+      const providers = world.guests.all.filter((guest) => isRouter(guest) || listServedStorageIds(guest, world).includes(id));
+      return [
+        repair(() => world.nodes.forEach(({ missingStorages }) => missingStorages.delete(id))),
+        ...providers.flatMap((guest) => [repair(() => repairRestartDamage(guest, world)), startGuest(guest, context)]),
+      ];
+    });
+}
+
+function restoreVotes({ context }: Instruction): AdviceActions {
+  const { spec, guests, corosync, nodes } = context.world;
+  const routers = (spec.routes ?? []).filter(({ to }) => to === 'qdevice').map(({ through }) => through);
+  const providers = guests.all.filter(({ vmid }) => routers.includes(vmid) || vmid === spec.quorum?.qdevice?.on);
+  return [repair(() => corosync.setQdevice(true)), ...switchOn(nodes, context), ...providers.map((guest) => startGuest(guest, context))];
+}
+
+function switchOn(nodes: readonly SimNode[], { world }: FaultContext): readonly AdviceAction[] {
+  return nodes.map(({ name, cut, hung }) =>
+    repair(() => {
+      if (cut) world.cut(name, false);
+      if (hung) world.hang(name, false);
+      world.nodeCameUp(name);
+    }),
+  );
+}
+
+/** Nobody selects a kernel again that has just hung. */
+function bootKernel({ name: kernel, nodes: [node], context: { world } }: Instruction): AdviceActions {
+  if (node?.kernels.includes(kernel) !== true) return undefined;
+  if (node.badKernels.has(kernel) || !node.alive || node.runningKernel === kernel) return [];
+  return [
+    act(() => {
+      world.boot.cutPower(node, 'power', false);
+      node.nextBoot = { ...node.nextBoot, oldKernel: false, fromMenu: kernel };
+      world.nodeCameUp(node.name);
+    }),
+  ];
+}
+
+function stopGuests(text: string, context: FaultContext): AdviceActions {
+  const guests = listNamedGuests(text, context);
+  if (guests.length === 0) return undefined;
+  const stop = ({ vmid, shutdownMs }: SimGuest) => operatorFaults[shutdownMs === 'never' ? 'killsGuest' : 'stopsGuest'](vmid);
+  return guests.filter(({ up }) => up).map((guest) => act(() => injectFault(context, stop(guest))));
+}
+
+/** A guest that ignores the request of its node can still be shut down from its own console, unless it hangs. */
+function shutDownFromInside({ guests, context }: Instruction): AdviceActions {
+  if (guests.some(({ hangs }) => hangs)) return undefined;
+  return guests.filter(({ up }) => up).map(({ vmid }) => act(() => injectFaultUnlogged(context, operatorFaults.killsGuest(vmid))));
+}
+
+function startGuest(guest: SimGuest, context: FaultContext): AdviceAction {
+  const { kind, vmid, node, up } = guest;
+  return up ? act(() => undefined) : runProgram(`${kind === 'qemu' ? 'qm' : 'pct'} start ${vmid}`, context.world.node(node), context);
+}
+
+/** Takes the guests from the evidence, and moves them to the next node that is up. */
+function migrateByHand({ problem, context }: Instruction): AdviceActions {
+  const [source] = listNamedNodes(problem.headline, context);
+  const target = context.world.nodes.find((node) => node !== source && node.alive);
+  if (target === undefined) return undefined;
+  return listNamedGuests(`${problem.headline}; ${problem.evidence}`, context)
+    .filter(({ node }) => node === source?.name)
+    .map(({ vmid }) => act(() => injectFault(context, guestFaults.isMoved(vmid, target.name))));
+}
+
+/** Nothing that the operator can do on the nodes helps if their repositories offer different versions. */
+function haveEqualRepositories({ problem, context }: Instruction): boolean {
+  return problem.evidence.split('; ').every((text) => {
+    const offers = listNamedNodes(text, context).flatMap(({ apt }) =>
+      [...apt.pending, ...apt.unseen].filter(({ name }) => text.startsWith(`${name} `)).slice(-1),
+    );
+    return new Set(offers.map(({ to }) => to)).size <= 1;
+  });
+}
+
+/** This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds. */
+function replicate(guest: SimGuest, { world }: FaultContext): void {
+  guest.replicas = new Map([...guest.replicas].map(([node, replica]) => [node, { ...replica, syncedAtMs: world.timers.now() }]));
+}
+
+function hasRunningTask({ vmid }: SimGuest, { world }: FaultContext): boolean {
+  return world.tasks.all.some(({ id, status }) => id === String(vmid) && status === undefined);
+}

@@ -1,0 +1,50 @@
+/** Judges a run with random faults by what its operator had to do. */
+import type { World } from '../world/world.ts';
+import type { PrintedProblem } from './advice.ts';
+import type { AdviceAttempt } from './operator.ts';
+
+/** Reports each pause that has come back unchanged, although it began after `healedAtMs` and the operator has answered it. */
+export function listRecurringPauses(
+  attempts: readonly AdviceAttempt[],
+  last: readonly PrintedProblem[],
+  healedAtMs: number,
+): readonly string[] {
+  const recurring = attempts.filter(({ problem, atMs }, index) => {
+    const next = attempts[index + 1]?.problem ?? last[0];
+    const isAfterHealing = (attempts[index - 1]?.atMs ?? 0) >= healedAtMs && atMs >= healedAtMs;
+    return problem.kind === 'pause' && isAfterHealing && next !== undefined && next !== problem && isSameProblem(problem, next);
+  });
+  return [...new Set(recurring.map((attempt) => `the advice does not help: ${describeAttempt(attempt)}`))];
+}
+
+export function isSameProblem(a: PrintedProblem, b: PrintedProblem): boolean {
+  return a.headline === b.headline && a.evidence === b.evidence && a.advice === b.advice;
+}
+
+export function describeAttempt({ problem: { code, headline, evidence, advice }, failures }: AdviceAttempt): string {
+  return `[${code}] ${headline}; seen: ${evidence}; next: ${advice}${failures.map((failure) => ` (${failure})`).join('')}`;
+}
+
+/** These obstacles depend only on where the guests are. */
+const placementObstaclePattern = /would hang while|receive_guests: false forbids|leads through .* which goes down/;
+const displacingEffects: readonly string[] = [
+  'moves-guest',
+  'brings-guest',
+  'puts-into-maintenance',
+  'hangs',
+  'cuts-off',
+  'flaps',
+  'starts-guest',
+];
+
+/** Reports an obstacle that the run must have made for itself, because it appeared after the start and no fault has moved a guest. */
+export function listSelfMadeObstacles(attempts: readonly AdviceAttempt[], { log }: World): readonly string[] {
+  const isExplained = log.entries.some(
+    ({ event }) =>
+      (event.type === 'node.down' && event.how !== 'reboot') ||
+      (event.type === 'fault' && displacingEffects.includes(event.effect?.kind ?? '')),
+  );
+  const firstMoveMs = log.entries.find(({ event }) => event.type === 'guest.moved')?.atMs ?? Number.POSITIVE_INFINITY;
+  const obstacle = attempts.find(({ problem, atMs }) => atMs > firstMoveMs && placementObstaclePattern.test(problem.headline));
+  return isExplained || obstacle === undefined ? [] : [`the run has moved a guest into its own way: ${obstacle.problem.headline}`];
+}
