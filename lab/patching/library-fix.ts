@@ -45,7 +45,10 @@ export async function verifyLibraryFix(cluster: LabCluster, system: BootedGuestS
   const mapped = await cluster.ssh.run(system.address, 'grep liblab /proc/"$(systemctl show --value -p MainPID lab-library-user)"/maps');
   const expect = (text: string, pattern: RegExp) => (pattern.test(text) ? [] : [`${pattern.source} is not in: ${text}`]);
   return [
-    createVerdict('the plan announces the restart for the library fix', expect(plan, /may restart if old code of liblab1 is still in use/)),
+    createVerdict(
+      'the plan announces the restart for the library fix',
+      expect(plan, /may restart \(if old code of liblab1 is still in use/),
+    ),
     createVerdict('the library fix goes from pending to running in one run', expect(`${before} ${after}`, /^pending running$/)),
     createVerdict(`${name} restarted once for the fix, and its service has loaded the new library`, [
       ...(system.boots === boots + 1 ? [] : [`${system.boots - boots} restarts`]),

@@ -63,7 +63,7 @@ for (const [cause, update, condition] of [
 ] satisfies readonly (readonly [string, PackageSpec, string])[])
   test(`announces the restart for ${cause}, and performs it under the approval`, async () => {
     const program = await createProgram({ pending: [update] }, `${approvedPlans}${patchShop}`);
-    assert.ok((await program.calls(['approve', '--yes'])).err.includes(`may restart if ${condition}`));
+    assert.ok((await program.calls(['approve', '--yes'])).err.includes(`may restart (if ${condition})`));
     assert.equal(await readGuestsDown(program), 'ct 110 (shop) may restart');
     await runTimer(program);
     assert.equal(countRestarts(program), 1);
@@ -72,7 +72,7 @@ for (const [cause, update, condition] of [
 
 test('announces a restart for an update command', async () => {
   const program = await createProgram({}, 'guests.patch: { 110: { name: shop, update: update } }');
-  assert.match((await program.calls(['plan'])).out, /may restart if the update command makes that necessary/);
+  assert.match((await program.calls(['plan'])).out, /may restart \(if the update command makes that necessary\)/);
 });
 
 test('announces no restart for an update that fixes nothing, and gives that plan another digest', async () => {
@@ -130,7 +130,7 @@ for (const [outcome, update, restarts] of [
   test(`reads a changelog that could not be fetched from the downloaded archive, where it ${outcome}`, async () => {
     const program = await createProgram({ pending: [{ ...update, changelog: 'unreachable' }] }, `${approvedPlans}${patchShop}`);
     const { err } = await program.calls(['approve', '--yes']);
-    assert.match(err, /may restart if the changelog of libssl3t64, which could not be fetched, names a CVE/);
+    assert.match(err, /may restart \(if the changelog of libssl3t64, which could not be fetched, names a\s+CVE\)/);
     const { apt } = getGuestSystem(program);
     apt.pending = [toSimPendingPackage(update, apt.installed)];
     await runTimer(program);

@@ -26,7 +26,7 @@ import { describePlannedHook } from '../run/hook.ts';
 import { addHookCommandHashes, identifyHookCommand } from '../run/hook-secrets.ts';
 import { withholdingTexts } from '../packages/rejection-text.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
-import { describeRestartCauses, limitPossibleRestarts } from './possible-restarts.ts';
+import { describePossibleRestart, limitPossibleRestarts } from './possible-restarts.ts';
 import { describeTargets } from './targets.ts';
 
 interface PlanFact {
@@ -126,7 +126,7 @@ function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
     ...listDisruptedGuests(machinePlan).map((guest) => ({ data: ['dependant', guest.title], what: describeGuestDisruption(guest) })),
     // The causes are not hashed, because they depend on which changelogs have been read.
     ...(findOwnRestart(machinePlan)?.certainty === 'possible'
-      ? [{ data: ['may-restart'], what: `may restart ${describeRestartCauses(restartCauses)}`, followsUpdates: true as const }]
+      ? [{ data: ['may-restart'], what: describePossibleRestart(restartCauses), followsUpdates: true as const }]
       : []),
     ...steps.flatMap(listUpdateCommandFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),

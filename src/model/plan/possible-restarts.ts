@@ -4,6 +4,11 @@ import { formatShortList } from '../text/format.ts';
 import type { MachinePlan, Plan, RestartCause } from './plan.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
 
+/** Words a possible restart like a certain one, which a plan shows as `restart (REASON)`. */
+export function describePossibleRestart(causes: readonly RestartCause[]): string {
+  return `may restart (${describeRestartCauses(causes)})`;
+}
+
 /** Returns a condition such as `if old code of libssl3 is still in use after the upgrade`. */
 export function describeRestartCauses(causes: readonly RestartCause[]): string {
   return causes.map((cause) => `if ${describeRestartCause(cause)}`).join(', or ');

@@ -17,7 +17,7 @@ import {
   type NodePlan,
 } from '../../model/plan/plan.ts';
 import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
-import { describeRestartCauses } from '../../model/plan/possible-restarts.ts';
+import { describePossibleRestart } from '../../model/plan/possible-restarts.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
 import { listFastRebootRejectionReasons, listCanarySteps, listPlannedCephRestarts, fastRebootLabels } from '../../model/plan/step.ts';
 import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
@@ -131,7 +131,7 @@ export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescri
     node,
     facts: [
       ...plannedWork,
-      ...(findOwnRestart(machinePlan)?.certainty === 'possible' ? [`may restart ${describeRestartCauses(restartCauses)}`] : []),
+      ...(findOwnRestart(machinePlan)?.certainty === 'possible' ? [describePossibleRestart(restartCauses)] : []),
       ...snapshot,
       ...formatLabelledNames('stopped during the update: ', stopped),
       ...(note === undefined ? [] : [note]),

@@ -16,7 +16,8 @@ const labelledGuests = new RegExp(
   `(?:with a (?:short )?restart|restarted|stopped (?:during|for) the \\w+|may go down with the node): ${guestList}`,
   'g',
 );
-const possibleRestart = /may restart if|is restarted if/;
+/** The second form is that of release 0.5.0, on which the property can be checked too. */
+const possibleRestart = /may restart \(|is restarted if/;
 const certainRestart = /(?:^|\s)(?:reboot: |restart \()|^restart\b|, with a restart(?!:)/;
 
 /** Each entry of a plan begins with the machine's name, and continues on lines that are indented further. */

@@ -457,7 +457,7 @@ test('the digest covers a possible restart, but not its causes', () => {
   assert.notEqual(computePlanDigest(mayRestart), computePlanDigest(quiet));
   assert.equal(computePlanDigest(mayRestart), computePlanDigest(withCauses({ kind: 'unread-changelog', packages: ['nano'] })));
   assert.deepEqual(diffPlans(quiet, mayRestart), [
-    { about: 'ct 201 (dns)', change: 'new', what: 'may restart if old code of libssl3t64 is still in use after the upgrade' },
+    { about: 'ct 201 (dns)', change: 'new', what: 'may restart (if old code of libssl3t64 is still in use after the upgrade)' },
   ]);
   assert.equal(plansDifferOnlyInPackages(quiet, mayRestart), true);
 });

@@ -27,6 +27,6 @@ test('allows a package and a guest beyond the confirmed plan only if the operato
   const processes = history.processes.map((process) => ({ ...process, accept: [] }));
   assert.deepEqual(listBrokenInvariants({ ...history, processes }), [
     'invariant 21 (nothing changes without the required approval): lxcfs 6.9.9 was installed on pve2, but is not in the approved plan',
-    'invariant 36 (an approved plan names every guest that the run stops): vm 130 (vm130) was shut down, but the approved plan does not name it',
+    'invariant 36 (an approved plan names every guest that the run stops): vm 130 (vm130) was shut down, but the approved plan does not announce that',
   ]);
 });
