@@ -44,6 +44,7 @@ const runState = [
   'src/engine/journal/run-state-reducer.ts',
   'src/engine/journal/drained-node.ts',
   'src/engine/journal/outcome.ts',
+  'src/engine/journal/machine-changes.ts',
   'src/engine/journal/skipped-machines.ts',
 ];
 

@@ -94,7 +94,7 @@ const phrases: readonly PhraseParser[] = [
 
 /** Steps that apply to all nodes use `cluster` as their node name. */
 const nodeStepPattern = new RegExp(
-  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(propertiesByStepKind).join('|')}|canary-\\d+|restart-osds|restart-(?:mon|mgr|mds)\\.\\S+) (?:started|retried|done)$`,
+  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(propertiesByStepKind).join('|')}|canary-\\d+|restart-osds|restart-(?:mon|mgr|mds)\\.\\S+) (?:started|acting|retried|done)$`,
 );
 /** This matches steps of guests and other machines, whose names may contain spaces. */
 const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;

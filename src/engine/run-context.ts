@@ -51,6 +51,7 @@ const maxPrefetchAgeMs = 5000;
 const confirmingEvents: readonly RunEvent['type'][] = [
   'guests.probed',
   'guest.arrived',
+  'ha.moved',
   'change.reverted',
   'step.done',
   'node.done',
@@ -113,8 +114,8 @@ export function createRunContext(
 }
 
 /**
- * Returns true if the event may mean that a guest has moved. This includes the end of a drain, because migrations by the HA manager produce
- * no journal events.
+ * Returns true if the event may mean that a guest has moved. This includes the end of a drain, because migrations by the HA manager are
+ * journaled only when they are seen.
  */
 function indicatesGuestMove(event: RunEvent, { steps }: RunState): boolean {
   if (event.type === 'guest.leaving' || event.type === 'guest.arrived') return true;

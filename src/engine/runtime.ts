@@ -270,6 +270,12 @@ export interface NodePatchStage {
   readFinalGuestState(context: RunContext): Promise<PostRunGuestCheck | undefined>;
   /** Compares the kernel logs of the rebooted nodes once more, when the run ends. */
   listFinalKernelProblems(context: RunContext): Promise<readonly HealthProblem[]>;
+  /**
+   * Journals what the HA manager has done at the run's request and no step has seen, and whether somebody has ended the run's HA maintenance.
+   *
+   * @param awaitsReturn - Waits briefly for the containers that the HA manager is still to restart, because no later process will see them.
+   */
+  recordHaActivity(context: RunContext, awaitsReturn?: boolean): Promise<void>;
   /** Lists the guests that the HA manager has given up, when a run is cancelled. */
   listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Lists the Ceph daemons that patched nodes have lost by the end of the run. */

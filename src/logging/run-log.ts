@@ -12,8 +12,8 @@ import { describeEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
 import { isPartlyPatched, type RunState } from '../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../engine/journal/run-state-reducer.ts';
-import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
-import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
+import { getTemporaryChangeLabel, isChangeInPlace } from '../model/run/temporary-change.ts';
+import { formatDuration, pluralize, formatList, formatShortList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
@@ -26,8 +26,8 @@ import {
 import { formatFindingTitle, sortFindingsBySeverity } from '../report/plan/findings.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
-import { describeHaMoves } from './ha-move-lines.ts';
-import { describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
+import { describeHaMove, describeHaMovesOfStep } from './ha-move-lines.ts';
+import { describePartialResult, describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
 import { judgeHookResult } from '../gates/hooks.ts';
 import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/run/hook.ts';
@@ -59,7 +59,7 @@ export function formatRunEvent(event: RunEvent, state: RunState): RunLogLine {
  * @param debug - Whether to show step ids and include redundant events.
  */
 export function formatRunLogLines(event: RunEvent, state: RunState, debug = false): readonly RunLogLine[] {
-  const haMoves = describeHaMoves(event, state).map((text) => info(toSingleLine(text)));
+  const haMoves = describeHaMovesOfStep(event, state).map((text) => info(toSingleLine(text)));
   if (!debug && isRedundantLogEvent(event)) return haMoves;
   const settings = event.type === 'run.began' || event.type === 'run.resumed' ? event.settings : undefined;
   const line = debug ? formatRunEvent(event, state) : formatPlainRunEvent(event, state);
@@ -84,7 +84,12 @@ function formatNewAcceptances(event: RunEvent): readonly RunLogLine[] {
 
 /** Formats one event without step ids. */
 function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
-  if (event.type === 'step.started' || event.type === 'step.retried' || event.type === 'step.done')
+  if (event.type === 'step.acting')
+    return formatPlainRunEvent(
+      { type: 'step.started', step: event.step, why: state.steps.get(event.step)?.step.why ?? '', remembered: {} },
+      state,
+    );
+  if (event.type === 'step.started' || event.type === 'step.retried' || event.type === 'step.done' || event.type === 'step.abandoned')
     return { level: event.type === 'step.retried' ? 'warning' : 'info', text: toSingleLine(describeStepEvent(event)) };
   if (event.type === 'steps.planned') {
     const { level, text } = describeWave(event, state, formatStepName);
@@ -96,10 +101,11 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
 }
 
 /**
- * Returns true for an event that is not logged: a step that finished without details, which the start of the next step implies, and a
- * revision that adds nothing to the plan.
+ * Returns true for an event that is not logged: a step that finished without details, which the start of the next step implies, a step
+ * whose checks have not passed yet, and a revision that adds nothing to the plan.
  */
 export function isRedundantLogEvent(event: RunEvent): boolean {
+  if (event.type === 'step.started') return event.isPreparing === true;
   if (event.type === 'plan.revised') return event.added.length === 0;
   return event.type === 'step.done' && event.how === 'ran' && (event.detail ?? '') === '';
 }
@@ -144,11 +150,23 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return info(['plan revised', ...event.added].join('; '));
     case 'step.started':
       return info(`${event.step}: started (${event.why})`);
+    case 'step.acting':
+      return info(`${event.step}: checks passed`);
+    case 'step.abandoned':
+      return info(`${event.step}: given up (${describePartialResult(event)})`);
+    case 'packages.added':
+      return info(`${event.node}: also installing ${formatShortList(event.changes.map(({ name, to }) => `${name} ${to}`))}`);
+    case 'ha.moved':
+      return info(describeHaMove(event));
+    case 'ha.interrupted':
+      return info(`${event.title}: went down during the HA maintenance of ${event.on}`);
     case 'step.retried':
       return warning(`${event.step}: trying again (${event.detail})`);
     case 'step.done':
       return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetailInParentheses(event.detail)}`);
     case 'change.made':
+      if (event.change.kind === 'ha-maintenance' && !isChangeInPlace(event.change))
+        return warning(`${event.change.node}: somebody else has ended its HA maintenance`);
       if (event.change.kind === 'kernel-trial' && event.change.pinnedAtMs !== undefined)
         return info(`${event.change.node}: kernel ${event.change.before} is pinned as the fallback`);
       return info(`temporary: ${getTemporaryChangeLabel(event.change)}`);
@@ -284,10 +302,11 @@ export function formatStepProgress(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   const done = rows.reduce((sum, row) => sum + row.stepsDone, 0);
   const total = rows.reduce((sum, row) => sum + row.steps.length, 0);
+  const changes = state.temporaryChanges.filter(isChangeInPlace);
   return [
     state.plan === undefined ? 'no plan yet' : `${done} of ${pluralize(total, 'step')} done`,
     ...(inFlight === 0 ? [] : [`${inFlight} under way`]),
-    ...(state.temporaryChanges.length === 0 ? [] : [`temporary: ${state.temporaryChanges.map(getTemporaryChangeLabel).join(', ')}`]),
+    ...(changes.length === 0 ? [] : [`temporary: ${changes.map(getTemporaryChangeLabel).join(', ')}`]),
   ].join(', ');
 }
 
@@ -404,7 +423,7 @@ function describePatchedMachines(
 }
 
 function describeRunWithoutPatchedMachine(outcomes: RunState['nodesDone']): string {
-  if (outcomes.some(isPartlyPatched)) return 'no node is fully patched';
+  if (outcomes.some((done) => done.stage === undefined && isPartlyPatched(done))) return 'no node is fully patched';
   // A machine that has failed may have received its packages.
   return outcomes.some(({ failed }) => failed === true) ? 'no machine was patched successfully' : 'nothing was patched';
 }

@@ -1,15 +1,21 @@
 /** Describes steps in plain words for the ordinary log. The debug log and rehearsals show step ids instead. */
 import { describeStep } from '../model/plan/step-descriptions.ts';
-import type { RunEvent } from '../model/run/event.ts';
+import type { PartialStepResult, RunEvent } from '../model/run/event.ts';
+import { pluralize } from '../model/text/format.ts';
 
-type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'step.done' }>;
+type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'step.done' | 'step.abandoned' }>;
 
 /** Formats an event as a line such as `pve2: bringing its guests back`. */
 export function describeStepEvent(event: StepEvent): string {
   const { machine, activity, needsReason } = describeStep(event.step);
   if (event.type === 'step.started') return `${machine}: ${activity}${needsReason ? formatDetailInParentheses(event.why) : ''}`;
   if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetailInParentheses(event.detail)}`;
+  if (event.type === 'step.abandoned') return `${machine}: gave up ${activity} (${describePartialResult(event)})`;
   return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
+}
+
+export function describePartialResult(result: PartialStepResult): string {
+  return result.effect === 'none' ? 'it had no effect' : `${pluralize(result.installed.changes.length, 'package')} installed`;
 }
 
 /** Puts a detail in parentheses after a space, or returns an empty string if there is none. */

@@ -32,6 +32,7 @@ import { findForeignDrainLock } from '../model/run/lost-drain.ts';
 import { getRunOutcome, markIfInterrupted } from '../engine/journal/outcome.ts';
 import type { RunOutcome } from '../model/run/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
+import { isChangeInPlace } from '../model/run/temporary-change.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -257,7 +258,7 @@ export function buildRunMetrics(journaled: RunState, isRunActive: boolean): RunM
     movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryByVmid.get(vmid) ?? 0), 0),
     guestsInterrupted: new Set([...interrupted.map(({ vmid }) => vmid), ...restarted]).size,
     ...(result === 'running' ? { apt: buildAptMetrics(state) } : {}),
-    temporaryChanges: state.temporaryChanges.map((change) => ({
+    temporaryChanges: state.temporaryChanges.filter(isChangeInPlace).map((change) => ({
       kind: change.kind,
       takenAtMs: state.changedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs,
     })),

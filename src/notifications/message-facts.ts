@@ -10,6 +10,7 @@ import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts'
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
 import { listGuestsStoppedByRun, getMachineResult, formatMachineResult } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { isChangeInPlace } from '../model/run/temporary-change.ts';
 
 export type NameValuePair = readonly [name: string, value: string];
 
@@ -68,7 +69,7 @@ export function summarizeMachineResultNotificationFacts(state: RunState): readon
 }
 
 export function listTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
-  return state.temporaryChanges.map((change) => {
+  return state.temporaryChanges.filter(isChangeInPlace).map((change) => {
     const { what, byHand } = getTemporaryChangeStatus(change, state);
     return ['temporary change', `${what}; by hand: ${byHand}`];
   });

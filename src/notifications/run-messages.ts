@@ -49,6 +49,8 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       // A drain run is announced once its node is safe to work on.
       return isEmptyPlan(event.plan) || state.manualNode !== undefined ? undefined : buildStartMessage(state, at);
     case 'step.started':
+      return event.isPreparing === true ? undefined : buildRestartMessage(state, event.step, at);
+    case 'step.acting':
       return buildRestartMessage(state, event.step, at);
     case 'run.paused': {
       const drain = event.code === 'node.drained' ? getDrainStatus(state) : undefined;
@@ -136,6 +138,10 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'run.began':
     case 'steps.planned':
     case 'step.retried':
+    case 'step.abandoned':
+    case 'packages.added':
+    case 'ha.moved':
+    case 'ha.interrupted':
     case 'step.done':
     case 'hook.started':
     case 'hook.ended':
@@ -356,14 +362,14 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
 }
 
 /**
- * Builds a second reboot announcement when a run resumes. It is needed if a safety check paused the run after the first announcement but
- * before the reboot.
+ * Announces the restart of a device again when a run resumes. That is needed if a safety check paused the run after the first announcement
+ * but before the restart. A node's reboot is announced only once its checks have passed.
  */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;
   if (paused?.step === undefined || getPauseCodeProperties(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs)
     return undefined;
-  return buildRestartMessage(state, paused.step, atMs);
+  return state.steps.get(paused.step)?.step.kind === 'reboot' ? undefined : buildRestartMessage(state, paused.step, atMs);
 }
 
 /** Names the machines that were skipped without failing, for example because they were on hold or unreachable. */

@@ -1,10 +1,9 @@
 /** Derives from a run's journal where each guest is, and which machines are moving or down. */
 import { z } from 'zod';
-import type { RunState, GuestMove } from '../engine/journal/run-state.ts';
+import { listActingSteps, type RunState, type GuestMove } from '../engine/journal/run-state.ts';
 import { formatGuestTitle } from '../model/guests/guest.ts';
 import { buildNodeStepId, getStepKindWithoutStage, isMachineStep, type NodeStepKind, type Step } from '../model/plan/step.ts';
 import { describeStep } from '../model/plan/step-descriptions.ts';
-import { getPauseCodeProperties } from '../model/run/pause.ts';
 
 /** The nodes and guests at the time when the run was planned. */
 export interface ClusterLayout {
@@ -90,7 +89,7 @@ export function parseClusterLayout(snapshotJson: string): ClusterLayout | undefi
  * @param isOwnNodeBack - True if the node that runs proxroll has booted again, although the journal still says that it is rebooting.
  */
 export function buildClusterMap(state: RunState, layout: ClusterLayout | undefined, isOwnNodeBack = false): ClusterMap {
-  const activeSteps = listActiveSteps(state);
+  const activeSteps = listActingSteps(state);
   const rebootingNodes = activeSteps.flatMap(({ kind, node }) =>
     kind === 'reboot' && !(isOwnNodeBack && node === state.node) ? node : [],
   );
@@ -137,15 +136,6 @@ interface RunFacts {
 /** The placeholder for a guest's node if the plan does not name that node, as for a guest that is patched but not migrated. */
 const unknownNode = '';
 
-/** Lists the steps in progress. A step that a safety check paused before it began is omitted, because it has not changed anything yet. */
-function listActiveSteps({ steps, phase, paused }: RunState): readonly Step[] {
-  const heldStep =
-    phase === 'paused' && paused !== undefined && getPauseCodeProperties(paused.code).gate === true ? paused.step : undefined;
-  return [...steps.values()].flatMap(({ status, step, isCalledOff }) =>
-    status === 'in-flight' && step.id !== heldStep && isCalledOff !== true ? step : [],
-  );
-}
-
 function takesMachineDown(step: Step): boolean {
   const kind = getStepKindWithoutStage(step.kind);
   const installsFirmware = isMachineStep(step) && step.device !== undefined && kind === 'upgrade';
@@ -167,13 +157,14 @@ function listKnownGuests({ plan, guests: moves }: RunState, layout: ClusterLayou
 }
 
 /** Returns the node on which the journal last saw each guest. */
-function findObservedNodes({ guests, steps }: RunState, sinceMs: number): ReadonlyMap<number, string> {
+function findObservedNodes({ guests, haActions, steps }: RunState, sinceMs: number): ReadonlyMap<number, string> {
   const observations = [
     ...guests.map(({ vmid, from, to, end, down, startedAtMs, endedAtMs = startedAtMs }) => ({
       vmid,
       node: end === 'arrived' || down === true ? to : from,
       atMs: endedAtMs,
     })),
+    ...haActions.map(({ vmid, from, to = from, atMs }) => ({ vmid, node: to, atMs })),
     ...[...steps.values()].flatMap((step) =>
       step.status === 'done' ? (step.managed ?? []).map(({ vmid, on }) => ({ vmid, node: on, atMs: step.endedAtMs })) : [],
     ),

@@ -113,6 +113,31 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
       'pve/pve1/reboot: started (kernel 6.14.8 is installed, 6.14.5 is running)',
     ],
   ],
+  'step.acting': [[{ type: 'step.acting', step: 'pve/pve1/reboot' }, 'info', 'pve/pve1/reboot: checks passed']],
+  'step.abandoned': [
+    [{ type: 'step.abandoned', step: 'pve/pve1/reboot', effect: 'none' }, 'info', 'pve/pve1/reboot: given up (it had no effect)'],
+  ],
+  'packages.added': [
+    [
+      { type: 'packages.added', node: 'pve2', changes: [{ name: 'curl', from: '8.14.1-2', to: '8.14.1-3', origin: 'Debian' }] },
+      'info',
+      'pve2: also installing curl 8.14.1-3',
+    ],
+  ],
+  'ha.moved': [
+    [
+      { type: 'ha.moved', vmid: 121, kind: 'lxc', title: 'ct 121 (proxy)', turn: 'pve2', from: 'pve2', to: 'pve3', restarted: true },
+      'info',
+      'ct 121 (proxy): moved from pve2 to pve3 by the HA manager',
+    ],
+  ],
+  'ha.interrupted': [
+    [
+      { type: 'ha.interrupted', vmid: 121, kind: 'lxc', title: 'ct 121 (proxy)', on: 'pve2' },
+      'info',
+      'ct 121 (proxy): went down during the HA maintenance of pve2',
+    ],
+  ],
   'step.retried': [
     [
       { type: 'step.retried', step: 'pve/pve1/refresh', detail: 'apt is locked by process 4711' },

@@ -140,8 +140,9 @@ test('notifies again when a postponed reboot goes ahead', () => {
     { type: 'run.paused', code: 'reboot.deadline', step: 'pve/pve2/reboot', headline: 'not back', evidence: '', advice: '' },
   ];
   const resumed: TimedEvent = [900, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' }];
+  const acting: TimedEvent = [901, { type: 'step.acting', step: 'pve/pve2/reboot' }];
   assert.deepEqual(
-    buildMessages([...untilReboot, held, resumed]).map(({ kind }) => kind),
+    buildMessages([...untilReboot, held, resumed, acting]).map(({ kind }) => kind),
     ['started', 'reboot', 'paused', 'reboot'],
   );
   assert.deepEqual(

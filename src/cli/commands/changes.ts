@@ -4,6 +4,7 @@ import type { CliSession } from '../session.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { reportLostDrain } from '../lost-drain.ts';
 import { temporaryChanges } from '../json/temporary-changes.ts';
+import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 
 export function addTemporaryChangesCliCommand(program: Command, session: CliSession): void {
   program
@@ -15,7 +16,7 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
       const lostDrain = await reportLostDrain(session, actions);
       const state = await findCurrentOrLatestRun(actions);
       if (json) session.printJson(temporaryChanges, state === undefined ? [] : buildTemporaryChangesJson(state));
-      else if (state !== undefined && state.temporaryChanges.length > 0)
+      else if (state !== undefined && state.temporaryChanges.some(isChangeInPlace))
         session.print(formatTemporaryChanges(state, session.textOptions().width).join('\n').trimStart());
       else if (lostDrain === undefined) session.print('No temporary changes are in place.');
     });

@@ -82,6 +82,7 @@ export const pause = named(
     code: [text, 'The code of the pause, which `proxroll explain` documents.'],
     ...explanationFields,
     step: [optional(text), 'The id of the step at which the run paused.'],
+    isStepHeld: [flag, 'True if the checks of that step had not passed, so that it had changed nothing.'],
     by: [optional(text), 'Who asked for the pause.'],
     atMs: [number, 'When the run paused.'],
     votes: [optional(votes), "The cluster's quorum votes."],

@@ -78,6 +78,7 @@ export const turnResult = named(
     upToDate: [flag, 'True if it needed nothing.'],
     hasOutdatedCeph: [flag, 'True if Ceph daemons still ran old code when the turn ended.'],
     restartedCephDaemons: [optional(number), 'How many of them were restarted later.'],
+    isCutShort: [flag, 'True if a failed step ended the turn early.'],
     hasNewerUpdates: [flag, 'True if newer updates appeared during the run.'],
   }),
 );

@@ -8,13 +8,27 @@ import {
   type JournalEntry,
   type StepCrashRecoveryData,
   type RunEvent,
+  type RunEventPayload,
 } from '../../model/run/event.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId, type Step, type StepId } from '../../model/plan/step.ts';
-import type { RunState, StepState, ReturnedGuest, GuestMove, MachinePatchOutcome, PlannedStepGroup, StepStateBase } from './run-state.ts';
+import {
+  getHaLocation,
+  type HaAction,
+  type RunState,
+  type StepState,
+  type ReturnedGuest,
+  type GuestMove,
+  type MachinePatchOutcome,
+  type PlannedStepGroup,
+  type StepStateBase,
+} from './run-state.ts';
+import { getPauseCodeProperties } from '../../model/run/pause.ts';
 import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
+
+type RunningStep = Extract<StepState, { status: 'in-flight' }>;
 
 const outdatedCephNote = 'its Ceph daemons still run old code';
 
@@ -42,6 +56,7 @@ interface MutableCollections {
   readonly changedAtMs: Record<string, number>;
   readonly returned: ReturnedGuest[];
   readonly guests: GuestMove[];
+  readonly haActions: HaAction[];
   readonly droppedSteps: StepState[];
   readonly nodesDone: MachinePatchOutcome[];
 }
@@ -57,6 +72,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
     changedAtMs: { ...before?.changedAtMs },
     returned: [...(before?.returned ?? [])],
     guests: [...(before?.guests ?? [])],
+    haActions: [...(before?.haActions ?? [])],
     droppedSteps: [...(before?.droppedSteps ?? [])],
     nodesDone: [...(before?.nodesDone ?? [])],
   };
@@ -84,6 +100,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         acceptedKernelErrors: [],
         acceptedDown: [],
         baselines: [],
+        addedPackages: [],
       });
     }
     if (state === undefined) throw new Error(`journal entry ${seq}: an event is recorded before the start of the run`);
@@ -101,7 +118,10 @@ function reduceEvent(
   switch (event.type) {
     case 'run.resumed': {
       const { type, by, ...resumed } = event;
-      for (const [id, stepState] of steps) if (stepState.status === 'in-flight') steps.set(id, withFirstStartTime(stepState));
+      for (const [id, stepState] of steps) {
+        if (stepState.status !== 'in-flight') continue;
+        steps.set(id, withFirstStartTime(stepState.held === 'until-resumed' ? { ...stepState, held: undefined } : stepState));
+      }
       // A user who resumes a paused run accepts the problems that caused the pause. An interrupted run is resumed automatically, so no
       // problems count as accepted in that case.
       const accepted = state.phase === 'paused' ? paused : undefined;
@@ -135,7 +155,29 @@ function reduceEvent(
       return { plan: event.plan };
     case 'step.started': {
       const old = getPlannedStep(steps, event.step);
-      steps.set(event.step, { status: 'in-flight', ...toStepStateBase(old), startedAtMs: at, remembered: event.remembered });
+      const held = event.isPreparing === true ? { held: 'until-acting' as const } : {};
+      steps.set(event.step, { status: 'in-flight', ...toStepStateBase(old), startedAtMs: at, remembered: event.remembered, ...held });
+      return {};
+    }
+    case 'step.acting':
+      updateRunningStep(steps, event.step, { held: undefined });
+      return {};
+    case 'step.abandoned':
+      updateRunningStep(
+        steps,
+        event.step,
+        event.effect === 'none' ? { held: 'until-resumed' } : { held: undefined, installed: event.installed },
+      );
+      return {};
+    case 'ha.moved': {
+      const { type, ...move } = event;
+      // Steps that run in parallel may see the same move.
+      if (getHaLocation(state, move.vmid, move.turn) !== move.to) state.haActions.push({ ...move, atMs: at });
+      return {};
+    }
+    case 'ha.interrupted': {
+      const { type, on, ...guest } = event;
+      state.haActions.push({ ...guest, turn: on, from: on, restarted: true, atMs: at });
       return {};
     }
     case 'step.done': {
@@ -146,8 +188,11 @@ function reduceEvent(
       const { installed: set } = event;
       const base = { ...toStepStateBase(old), ...(set === undefined ? {} : { step: { ...old.step, set } }) };
       steps.set(step, { status: 'done', ...base, startedAtMs, endedAtMs: at, remembered, ...done, ...kernel });
+      state.haActions.push(...listUnrecordedHaMoves(event, old.step.node, state, at));
       return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.node, set) };
     }
+    case 'packages.added':
+      return { addedPackages: [...state.addedPackages, { node: event.node, changes: event.changes }] };
     case 'step.retried':
       return {};
     case 'guest.stays': {
@@ -156,11 +201,12 @@ function reduceEvent(
       return {};
     }
     case 'change.made':
-      markRebootCalledOff(steps, event.change, false);
+      if (event.change.kind === 'osds-stopped') holdStepWithoutEvents(steps, buildNodeStepId(event.change.node, 'reboot'), false);
       state.changedAtMs[getTemporaryChangeId(event.change)] = at;
       return { temporaryChanges: [...withoutChange(state.temporaryChanges, event.change), event.change] };
     case 'change.reverted':
-      if (event.rebootCalledOff === true) markRebootCalledOff(steps, event.change, true);
+      if (event.rebootCalledOff === true && event.change.kind === 'osds-stopped')
+        holdStepWithoutEvents(steps, buildNodeStepId(event.change.node, 'reboot'), true);
       if ('vmid' in event.change) state.returned.push({ change: event.change, atMs: at });
       return {
         temporaryChanges: withoutChange(state.temporaryChanges, event.change),
@@ -226,10 +272,14 @@ function reduceEvent(
     }
     case 'run.paused': {
       const { type, ...reason } = event;
+      const isRefused = getPauseCodeProperties(event.code).gate === true || event.code === 'reboot.refused';
+      if (isRefused && event.step !== undefined) holdStepWithoutEvents(steps, event.step, true);
+      const step = event.step === undefined ? undefined : steps.get(event.step);
+      const isStepHeld = step?.status === 'in-flight' && step.held === 'until-acting';
       return {
         phase: 'paused',
         pauses: state.phase === 'paused' ? pauses : [...pauses, { startedAtMs: at }],
-        paused: { ...reason, atMs: at },
+        paused: { ...reason, atMs: at, ...(isStepHeld ? { isStepHeld } : {}) },
         pauseCodes: [...new Set([...(state.pauseCodes ?? []), event.code])],
         ...(event.code === 'node.drained' ? { drainedAtMs: at } : {}),
       };
@@ -321,13 +371,29 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   return step;
 }
 
-/**
- * Records whether a node's reboot was called off, based on what happens to its OSDs. Stopping the OSDs is the last preparation for the
- * reboot, so `isCalledOff` is cleared each time they are stopped for a new attempt.
- */
-function markRebootCalledOff(steps: Map<StepId, StepState>, change: TemporaryChange, isCalledOff: boolean): void {
-  const reboot = change.kind === 'osds-stopped' ? steps.get(buildNodeStepId(change.node, 'reboot')) : undefined;
-  if (reboot?.status === 'in-flight') steps.set(reboot.step.id, { ...reboot, isCalledOff });
+function updateRunningStep(steps: Map<StepId, StepState>, id: StepId, update: Pick<RunningStep, 'held' | 'installed'>): void {
+  const stepState = steps.get(id);
+  if (stepState?.status === 'in-flight') steps.set(id, { ...stepState, ...update });
+}
+
+/** Concludes from another event whether a step is held back. A step that still awaits its `step.acting` event needs no such conclusion. */
+function holdStepWithoutEvents(steps: Map<StepId, StepState>, id: StepId, isHeld: boolean): void {
+  const stepState = steps.get(id);
+  if (stepState?.status === 'in-flight' && stepState.held !== 'until-acting')
+    updateRunningStep(steps, id, { held: isHeld ? 'until-resumed' : undefined });
+}
+
+/** Lists the moves that only the result of a drain or return shows. Up to 0.5.0, those are all moves by the HA manager. */
+function listUnrecordedHaMoves(
+  { step, managed = [] }: RunEventPayload<'step.done'>,
+  turn: string,
+  state: RunState,
+  atMs: number,
+): readonly HaAction[] {
+  return managed.flatMap(({ on: to, ...guest }) => {
+    const from = getHaLocation(state, guest.vmid, turn);
+    return from === to ? [] : [{ ...guest, turn, from, to, atMs, step, ...(guest.kind === 'lxc' ? { restarted: true as const } : {}) }];
+  });
 }
 
 /** Stores the final outcome in a pending "after" command, so that the command line for running it by hand passes the same one. */

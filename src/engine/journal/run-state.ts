@@ -12,6 +12,8 @@ import type { Step, StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
+import type { GuestIdentity } from '../../model/guests/guest.ts';
+import type { PackageSet } from '../../model/packages/package-set.ts';
 
 /**
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
@@ -48,6 +50,10 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
+  /** What the HA manager has done to guests during the run's HA maintenance, oldest first. */
+  readonly haActions: readonly HaAction[];
+  /** The packages that upgrades have taken on beyond those of their steps, oldest first. */
+  readonly addedPackages: readonly RunEventPayload<'packages.added'>[];
   /** The steps that were running when their machine's turn was given up. They are no longer in `steps`. */
   readonly droppedSteps: readonly StepState[];
   /** The hook commands that have started, oldest first. */
@@ -89,19 +95,45 @@ export interface ReturnedGuest {
   readonly atMs: number;
 }
 
+/** A move by the HA manager. Without `to`, a container went down but was not seen on another node. */
+export interface HaAction extends GuestIdentity {
+  /** The node whose HA maintenance is the cause. */
+  readonly turn: string;
+  readonly from: string;
+  readonly to?: string;
+  readonly restarted?: true;
+  /** When the run saw it. */
+  readonly atMs: number;
+  /** The step whose result is the only record of the move. */
+  readonly step?: StepId;
+}
+
 interface Warning extends Omit<RunEventPayload<'warned'>, 'takesBack'> {
   readonly atMs: number;
 }
 
 export interface RecordedPause extends RunEventPayload<'run.paused'> {
   readonly atMs: number;
+  /** True if the step had not made its change. */
+  readonly isStepHeld?: true;
 }
 
 export type PlannedStepGroup = RunEventPayload<'steps.planned'>;
 
 export type StepState =
   | ({ readonly status: 'waiting' } & StepStateBase)
-  | ({ readonly status: 'in-flight'; readonly startedAtMs: number; readonly remembered: StepCrashRecoveryData } & StepStateBase)
+  | ({
+      readonly status: 'in-flight';
+      readonly startedAtMs: number;
+      readonly remembered: StepCrashRecoveryData;
+      /**
+       * Set while the step is known not to have made its change. `until-acting` ends with a `step.acting` event. `until-resumed` is for a
+       * step that writes no such event, and that a safety check has paused.
+       */
+      readonly held?: 'until-acting' | 'until-resumed' | undefined;
+      /** The packages that an upgrade had installed when the run gave up on it. */
+      readonly installed?: PackageSet;
+    } & StepStateBase)
   | ({
       readonly status: 'done';
       readonly startedAtMs: number;
@@ -114,8 +146,6 @@ export interface StepStateBase {
   readonly step: Step;
   /** The time of the first start, if the step was repeated or resumed. `tookMs` then covers only the last attempt. */
   readonly firstAtMs?: number;
-  /** True for a reboot step that has started but was called off: its preparations were undone, and the node did not go down. */
-  readonly isCalledOff?: boolean;
 }
 
 export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
@@ -136,9 +166,29 @@ export interface MachinePatchOutcome extends RunEventPayload<'node.done'> {
   readonly atMs: number;
 }
 
-/** A node that still needs work does not count as patched, even if its own steps succeeded. */
-export function isPartlyPatched({ hasOutdatedCeph, hasNewerUpdates }: MachinePatchOutcome): boolean {
-  return hasOutdatedCeph === true || hasNewerUpdates === true;
+/** A machine whose work is incomplete does not count as patched, whatever it has installed. */
+export function isPartlyPatched({ hasOutdatedCeph, hasNewerUpdates, isCutShort }: MachinePatchOutcome): boolean {
+  return hasOutdatedCeph === true || hasNewerUpdates === true || isCutShort === true;
+}
+
+/** Returns a step's status as reports tell it: a step that its checks hold back has not started. */
+export function getEffectiveStepStatus(stepState: StepState): StepState['status'] {
+  return stepState.status === 'in-flight' && stepState.held !== undefined ? 'waiting' : stepState.status;
+}
+
+/** Lists the steps that are making their change, or were interrupted while they did. */
+export function listActingSteps({ steps }: Pick<RunState, 'steps'>): readonly Step[] {
+  return [...steps.values()].flatMap((stepState) => (getEffectiveStepStatus(stepState) === 'in-flight' ? [stepState.step] : []));
+}
+
+/** Returns the node to which the HA manager last moved the guest. */
+export function findLastHaTarget({ haActions }: Pick<RunState, 'haActions'>, vmid: number): string | undefined {
+  return haActions.flatMap((action) => (action.vmid === vmid ? (action.to ?? []) : [])).at(-1);
+}
+
+/** Returns where a guest of the node `turn` is, as far as the journal of that node's HA maintenance shows. */
+export function getHaLocation({ haActions }: Pick<RunState, 'haActions'>, vmid: number, turn: string): string {
+  return findLastHaTarget({ haActions: haActions.filter((action) => action.turn === turn) }, vmid) ?? turn;
 }
 
 /** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */

@@ -20,6 +20,7 @@ import { executeRevertSteps } from './revert-changes.ts';
 import { listUnfinishedMachines } from './unfinished-work.ts';
 import { listChangesToHandOver } from './rollback-handover.ts';
 import type { Step } from '../../model/plan/step.ts';
+import { recordPartialResult } from '../steps/partial-result.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -32,8 +33,14 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   const by = await readPauseOrCancelRequestUser(store);
   const refused = refusal ?? (await readRefusalReason(store));
   await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  const revertChanges = () => executeRevertSteps(planFinalRevertSteps(context), context, true);
+  const revertChanges = async (): Promise<void> => {
+    // The HA manager brings its guests home once the maintenance ends, and nothing would then show that they were away.
+    await context.runtime.stages.nodes.recordHaActivity(context);
+    await executeRevertSteps(planFinalRevertSteps(context), context, true);
+    await context.runtime.stages.nodes.recordHaActivity(context, true);
+  };
   await finishCancelledTurns(revertChanges, context);
+  for (const { step } of [...context.state().steps.values()]) await recordPartialResult(step, context);
   // A rollback that takes the run over is about to repair the damage.
   const damaged = context.runtime.replacedBy === undefined ? await checkHealthAfterCancellation(context) : [];
   const unfinished = [

@@ -109,7 +109,9 @@ export async function executeRun(
   const silenceRenewal = keepSilencesAlive(context, done.signal);
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
+    if (from !== 'beginning') await runtime.stages.nodes.recordHaActivity(context);
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
+    await runtime.stages.nodes.recordHaActivity(context, true);
     const result = await concludeRun(context);
     await acknowledgeLateCancellation(context);
     await journal.record({ type: 'run.finished', ...result });
@@ -173,6 +175,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   const pause = convertErrorToPause(error, context);
   if (pause === undefined) throw error;
   const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
+  await context.runtime.stages.nodes.recordHaActivity(context);
   await context.record({
     type: 'run.paused',
     code: pause.code,

@@ -2,7 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
 import { listRemainingMachineWork, type UnfinishedMachine } from '../../model/run/event.ts';
-import type { RunState } from '../journal/run-state.ts';
+import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
 import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
 import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../machines/turn-progress.ts';
@@ -24,15 +24,17 @@ export async function listUnfinishedMachines(context: RunContext): Promise<reado
 }
 
 function describeInterruptedNode(node: string, { steps, waves }: RunState): readonly string[] {
-  const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => steps.get(buildNodeStepId(node, kind))?.status;
+  const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => {
+    const stepState = steps.get(buildNodeStepId(node, kind));
+    return stepState && getEffectiveStepStatus(stepState);
+  };
   const reboot = getStatus('reboot');
   if (getStatus('upgrade') === 'in-flight') return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
   if (reboot === 'in-flight') return ['its reboot was not completed; next: check the node, then: proxroll run'];
   if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
   if (getStatus('upgrade') !== 'done') return [];
   if (reboot === 'waiting') return ['upgraded, but not rebooted; next: proxroll run'];
-  const isVerified =
-    waves.some(({ wave }) => wave === `after:${node}`) && getStatus('rejoin') !== 'waiting' && getStatus('rejoin') !== 'in-flight';
+  const isVerified = waves.some(({ wave }) => wave === `after:${node}`) && (getStatus('rejoin') ?? 'done') === 'done';
   return isVerified ? [] : ['upgraded, but not verified; next: proxroll check'];
 }
 

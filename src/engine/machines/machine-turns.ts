@@ -142,7 +142,7 @@ function getTurnKind(
   if (phase === 'after-nodes') return 'whole';
   const state = context.state();
   if (hasTurnBegun(machinePlan.node, context)) return isGuestRestartDeferredToNodeReboot(machinePlan.node, state) ? 'split' : 'whole';
-  const verified = new Set(state.nodesDone.flatMap(({ node, rebooted }) => (rebooted ? [node] : [])));
+  const verified = new Set(state.nodesDone.flatMap(({ node, rebooted, isCutShort }) => (rebooted && isCutShort !== true ? [node] : [])));
   const broken = new Set(listFailedMachines(machinePlans, context));
   return chooseEarlyGuestPatchMode(machinePlan, machinePlans, {
     verified: machinePlans.filter(({ node }) => verified.has(node)),

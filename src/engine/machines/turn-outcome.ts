@@ -2,7 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
-import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
+import { getPauseCodeProperties, toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
 import { ignoringPause } from '../lifecycle/control-requests.ts';
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
@@ -12,9 +12,13 @@ import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
-import { isRestartStep, isStepOfKind, listTurnSteps } from './turn-progress.ts';
+import { getStepStatus, isRestartStep, isStepOfKind, listTurnSteps } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../journal/machine-changes.ts';
+import { recordPartialResult } from '../steps/partial-result.ts';
+import { listPendingRestartNotes } from './late-restart.ts';
+import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly string[], context: RunContext): Promise<void> {
   const { node, stage } = machinePlan;
@@ -32,7 +36,7 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
     type: 'node.done',
     node,
     stage,
-    packages: set?.changes.length ?? 0,
+    packages: set === undefined ? 0 : withAddedPackages(set, node, context.state()).changes.length,
     rebooted,
     ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
     left: [...hookFailures, ...left],
@@ -73,9 +77,12 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
 export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
   const reason = toFailureReason(error, context);
   const failure = { code: error.code, reason };
+  if (hasRestartLeftMachineRunning(step, error, context)) await context.record({ type: 'step.abandoned', step: step.id, effect: 'none' });
   const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
+  const rollsBack = undo !== undefined && 'steps' in undo && undo.steps.some((undoStep) => isStepOfKind(undoStep, 'roll-back'));
+  if (!rollsBack) await recordPartialResult(step, context);
   if (undo === undefined || 'why' in undo) {
     const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
     return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))], context);
@@ -83,6 +90,14 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   const { steps, undone } = undo;
   await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
   await executeUndoSteps(step.node, context);
+}
+
+/** These codes say that the machine has not gone down, except for a guest that the run still records as stopped. */
+function hasRestartLeftMachineRunning(step: MachineStep, { code }: PauseError, context: RunContext): boolean {
+  const state = context.state();
+  if (!isRestartStep(step) || getStepStatus(step, state) !== 'in-flight') return false;
+  const mayBeDown = step.guest !== undefined && listVmidsAwaitingStart(state.temporaryChanges).includes(step.guest.vmid);
+  return !mayBeDown && (code === 'reboot.refused' || getPauseCodeProperties(code).gate === true);
 }
 
 /** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */
@@ -129,8 +144,28 @@ async function endFailedTurn(step: MachineStep, notes: readonly string[], contex
       ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(node),
     );
   await revertTemporaryChanges(changes, context);
-  const left = [...notes.filter((text) => text !== ''), ...(await endMachineDisruptions(node, 'failed', context))];
-  await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
+  const { extent, set } = getInstalledPackages(node, context.state());
+  const packages = set.changes.length;
+  const rebooted = getRestartStatus(node, context.state()) !== 'waiting';
+  // A half-upgraded machine must be repaired before anybody restarts it.
+  const restartNotes = extent === 'all' && !rebooted ? await listRestartNotesAfterFailure(step, context) : [];
+  const left = [...notes.filter((text) => text !== ''), ...restartNotes, ...(await endMachineDisruptions(node, 'failed', context))];
+  await context.record({
+    type: 'node.done',
+    node,
+    stage: getStepStageName(step),
+    packages,
+    rebooted,
+    failed: true,
+    isCutShort: true,
+    left,
+  });
+}
+
+async function listRestartNotesAfterFailure(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
+  const stage = findStage(step, context);
+  return machinePlan === undefined || stage === undefined ? [] : listPendingRestartNotes(machinePlan, stage, context);
 }
 
 function formatCause({ headline, evidence }: PauseReason): string {

@@ -47,7 +47,8 @@ export async function executeStep(step: Step, context: RunContext, recheck: Rech
 
   if (state?.status !== 'in-flight') {
     const memo = await outsideDeadline(execution, () => waitForFirstAttempt(execution, recheck));
-    await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo });
+    const preparation = omitUndefined({ isPreparing: execution.handler.preparesFirst });
+    await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo, ...preparation });
     return recordDone('ran', await attemptUntilDone(execution, memo, 'not-started', recheck));
   }
   const result = await pollUntilAnswered(execution, state.remembered, beganMs);

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepKindProperties } from '../../model/plan/step-traits.ts';
 import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { HaManagedGuest, StepCrashRecoveryData } from '../../model/run/event.ts';
+import type { HaManagedGuest, PartialStepResult, StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { PauseCode, PauseReasonTemplate } from '../../model/run/pause.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
@@ -40,6 +40,10 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
    * @throws PauseError if the goal can never be reached.
    */
   probe(step: S, remembered: R, context: RunContext): Promise<StepProbeResult>;
+  /** Set if `run` begins with checks that may refuse. The step counts as begun only once `run` has journaled `step.acting`. */
+  readonly preparesFirst?: true;
+  /** Reads how far an unfinished step has got, when the run gives up on it. Returns `undefined` if that cannot be told. */
+  readPartialResult?(step: S, remembered: R, context: RunContext): Promise<PartialStepResult | undefined>;
   /** The initial interval between probes, which defaults to one second. It grows during long waits. */
   readonly pollMs?: number;
   /**

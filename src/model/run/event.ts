@@ -15,7 +15,7 @@ import type { MachineCveResult } from '../cves/run-results.ts';
 import type { ClockStamp } from '../time/clock-changes.ts';
 import type { HookCall, HookCompletion } from './hook.ts';
 import type { Rollback } from './rollback.ts';
-import type { PackageSet } from '../packages/package-set.ts';
+import type { PackageChange, PackageSet } from '../packages/package-set.ts';
 import type { RunTargets } from '../plan/targets.ts';
 
 export type RunEvent =
@@ -102,9 +102,21 @@ export type RunEvent =
   | { readonly type: 'plan.revised'; readonly plan: Plan; readonly added: readonly string[] }
   /**
    * This event is written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out
-   * whether the step took effect.
+   * whether the step took effect. With `isPreparing`, the step begins with checks of its own, and `step.acting` follows if they pass.
    */
-  | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepCrashRecoveryData }
+  | {
+      readonly type: 'step.started';
+      readonly step: StepId;
+      readonly why: string;
+      readonly remembered: StepCrashRecoveryData;
+      readonly isPreparing?: true;
+    }
+  /** The step's last checks have passed. This event is written right before the step makes its change. */
+  | { readonly type: 'step.acting'; readonly step: StepId }
+  /** The run gives up on an unfinished step, and has found out how far the step got. */
+  | ({ readonly type: 'step.abandoned'; readonly step: StepId } & PartialStepResult)
+  /** The upgrade that is about to start on this machine installs these packages too, or these versions instead of the planned ones. */
+  | { readonly type: 'packages.added'; readonly node: string; readonly changes: readonly PackageChange[] }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
       readonly type: 'step.done';
@@ -173,6 +185,19 @@ export type RunEvent =
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
     }
+  /**
+   * The HA manager has moved a guest during the HA maintenance of the node `turn`. It is written when the run sees the guest on its new node.
+   * `restarted` is set for a running container, which cannot move live.
+   */
+  | (GuestIdentity & {
+      readonly type: 'ha.moved';
+      readonly turn: string;
+      readonly from: string;
+      readonly to: string;
+      readonly restarted?: true;
+    })
+  /** An HA container was not seen on another node, but has gone down during the HA maintenance of its node `on`. */
+  | (GuestIdentity & { readonly type: 'ha.interrupted'; readonly on: string })
   /** The run has finished working on a node or other machine, successfully or not. */
   | {
       readonly type: 'node.done';
@@ -188,6 +213,8 @@ export type RunEvent =
       readonly givenUp?: true;
       /** True if patching failed. It is only set for machines that are not cluster nodes. */
       readonly failed?: true;
+      /** True if a failed step has cut the turn short, so that the machine is not patched, whatever it has installed. */
+      readonly isCutShort?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
       /**
@@ -246,6 +273,9 @@ export type RunEvent =
       readonly handedOver?: string;
     };
 
+/** What an unfinished step has done. `installed` is the part of its packages that an upgrade has installed. */
+export type PartialStepResult = { readonly effect: 'none' } | { readonly effect: 'partial'; readonly installed: PackageSet };
+
 /** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
 export interface UnfinishedMachine {
   readonly node: string;
@@ -270,9 +300,7 @@ export interface MachinePatchFailure {
   readonly undone: string;
 }
 
-/**
- * The current node of a guest that the HA manager migrates. The journal has no `guest.leaving` or `guest.arrived` events for such a guest.
- */
+/** The node that an HA guest is on when a drain or return ends. Up to 0.5.0, this is the only record of the HA manager's moves. */
 export interface HaManagedGuest extends GuestIdentity {
   readonly on: string;
 }

@@ -49,8 +49,11 @@ export type TemporaryChange =
   | SilenceChange
   | PendingAfterHook
   | NodeChangeBase<'proxlb'>
-  /** `precondition` says what the administrator must do before the maintenance may end, if ending it right away would endanger guests. */
-  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string })
+  /**
+   * `precondition` says what the administrator must do before the maintenance may end, if ending it right away would endanger guests.
+   * `hasEnded` means that somebody else has ended the maintenance, although the run still needs it.
+   */
+  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string; readonly hasEnded?: true })
   /** A systemd drop-in keeps the node's HA service from starting while the node is in HA maintenance. */
   | NodeChangeBase<'lrm-blocked'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
@@ -116,6 +119,11 @@ export type TemporaryChange =
       /** True if `back` has failed while guests were waiting for it. */
       readonly hasFailedToOpen?: true;
     });
+
+/** Returns false for a change that somebody else has undone. */
+export function isChangeInPlace(change: TemporaryChange): boolean {
+  return change.kind !== 'ha-maintenance' || change.hasEnded !== true;
+}
 
 export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
   return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.onBehalfOf !== undefined);

@@ -10,6 +10,7 @@ import { buildMachineStatusRows, type MachineStatusRow } from '../status/machine
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
+import { getInstalledPackages, listRebootedMachines } from '../../engine/journal/machine-changes.ts';
 
 /** Records what one run changed on one node. */
 export interface NodePatchRecord {
@@ -38,7 +39,7 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
   if (row?.stage !== undefined) return getMachinePatchRecord(state, row);
   const upgrade = state.steps.get(buildNodeStepId(node, 'upgrade'));
   const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
-  const set = upgrade?.status === 'done' && upgrade.step.kind === 'upgrade' ? upgrade.step.set : undefined;
+  const set = upgrade?.status === 'done' && upgrade.step.kind === 'upgrade' ? getInstalledPackages(node, state).set : undefined;
   const last = set === undefined ? reboot : upgrade;
   if (last?.status !== 'done') return undefined;
   const before = state.waves.find(({ wave }) => wave === `before:${node}`)?.before;
@@ -58,12 +59,13 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
   };
 }
 
-/** Builds the patch record of a machine that is not a Proxmox VE node. Returns `undefined` unless all of its steps succeeded. */
-function getMachinePatchRecord({ run, plan }: RunState, { node, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
-  if (status !== 'done' || done === undefined) return undefined;
-  const set = plan?.machines?.find((nodePlan) => nodePlan.node === node)?.set;
-  const { atMs, rebooted, left } = done;
-  return { run, atMs, packages: set?.changes ?? [], removed: set?.removals ?? [], rebooted, ...omitUndefined({ tookMs }), left };
+/** Builds the patch record of a machine that is not a Proxmox VE node. A turn that did not succeed counts if it has left packages installed. */
+function getMachinePatchRecord(state: RunState, { node, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
+  const { changes: packages, removals: removed } = getInstalledPackages(node, state).set;
+  if (status !== 'done' && packages.length === 0) return undefined;
+  const { atMs = state.lastAtMs, left = state.unfinished?.find((other) => other.node === node)?.left ?? [] } = done ?? {};
+  const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(node);
+  return { run: state.run, atMs, packages, removed, rebooted, ...omitUndefined({ tookMs }), left };
 }
 
 /**

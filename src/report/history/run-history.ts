@@ -16,6 +16,7 @@ import { getRunOutcome } from '../../engine/journal/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import { listMachineOutcomes } from '../status/machine-rows.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
+import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 
 /** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
 export type PastRun =
@@ -56,7 +57,7 @@ export function buildRunHistoryJson(runs: readonly PastRun[]) {
       beganAtMs: state.beganAtMs,
       lastAtMs: state.lastAtMs,
       nodes: state.nodesDone,
-      temporaryChanges: state.temporaryChanges.length,
+      temporaryChanges: state.temporaryChanges.filter(isChangeInPlace).length,
     };
   });
 }

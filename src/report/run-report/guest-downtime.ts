@@ -2,7 +2,7 @@
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { isMachineStep, buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { isReportedAsStopping, listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { isAtOrAfter, measureAge, type Timeline } from '../../model/time/age.ts';
 import { buildRecordedTimeline } from '../../model/time/clock-changes.ts';
 
@@ -22,9 +22,13 @@ interface TimedRun extends RunState {
   readonly timeline: Timeline;
 }
 
+function withTimeline(run: RunState): TimedRun {
+  return { ...run, timeline: buildRecordedTimeline(run.clockPeriods, run.lastAtMs) };
+}
+
 /** Returns the guests that had any downtime, longest first. */
 export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
-  const state: TimedRun = { ...run, timeline: buildRecordedTimeline(run.clockPeriods, run.lastAtMs) };
+  const state = withTimeline(run);
   // Spans are added up on a scale that ends with the last journal entry and does not jump with the wall clock.
   const toSteadyMs = (journalTimeMs: number): number => -measureAge(state.timeline, journalTimeMs).ms;
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
@@ -32,15 +36,7 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
     vmid,
     title,
     span: [fromMs, toMs],
-  } of [
-    ...listRequestedOutages(state),
-    ...listLateShutdownOutages(state),
-    ...listNodeRebootOutages(state),
-    ...listConsumerOutages(state),
-    ...listRollbackOutages(state),
-    ...listPatchRestartOutages(state),
-    ...listFailedRestartOutages(state),
-  ]) {
+  } of [...listRequestedOutages(state), ...listLateShutdownOutages(state), ...listNodeRebootOutages(state), ...listStepOutages(run)]) {
     const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs)];
     const known = guests.get(vmid);
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
@@ -69,11 +65,8 @@ export function formatGuestDowntimes(state: RunState): readonly string[] {
 }
 
 /** Lists the titles of the containers that the HA manager moved. It stops and starts them for that, and proxroll does not see for how long. */
-function listContainersRestartedByHa({ steps }: RunState): readonly string[] {
-  const moved = [...steps.values()].flatMap((known) =>
-    known.status === 'done' ? (known.managed ?? []).filter(({ kind, on }) => kind === 'lxc' && on !== known.step.node) : [],
-  );
-  return [...new Set(moved.map(({ title }) => title))];
+function listContainersRestartedByHa({ haActions }: RunState): readonly string[] {
+  return [...new Set(haActions.flatMap(({ title, restarted }) => (restarted === true ? [title] : [])))];
 }
 
 interface Outage {
@@ -81,6 +74,17 @@ interface Outage {
   readonly title: string;
   /** Both times are exactly as the journal holds them. */
   readonly span: Span;
+}
+
+/** Lists the outages that a step causes by itself. Unlike those of a drain or return, they have no events of their own. */
+export function listStepOutages(run: RunState): readonly (Outage & { readonly how: 'shutdown' | 'restart' })[] {
+  const state = withTimeline(run);
+  const shutdowns = [...listConsumerOutages(state), ...listRollbackOutages(state)];
+  const restarts = [...listPatchRestartOutages(state), ...listFailedRestartOutages(state), ...listCanaryOutages(state)];
+  return [
+    ...shutdowns.map((outage) => ({ ...outage, how: 'shutdown' as const })),
+    ...restarts.map((outage) => ({ ...outage, how: 'restart' as const })),
+  ];
 }
 
 /** Lists the outages of guests that proxroll shut down or migrated with a restart. */
@@ -115,13 +119,27 @@ function listLateShutdownOutages(state: TimedRun): readonly Outage[] {
 /** Lists the outages of guests that were shut down because the machine that stores their disks was patched. */
 function listConsumerOutages(state: TimedRun): readonly Outage[] {
   const stopped = new Set(listVmidsAwaitingStart([...state.temporaryChanges, ...state.returned.map(({ change }) => change)]));
-  return [...state.steps.values()].flatMap((known) => {
+  return [...state.droppedSteps, ...state.steps.values()].flatMap((known) => {
     const { step } = known;
-    if (known.status !== 'done' || !isMachineStep(step) || getStepKindWithoutStage(step.kind) !== 'shut-guests') return [];
+    const fromMs = known.status === 'waiting' ? known.firstAtMs : known.startedAtMs;
+    if (fromMs === undefined || !isMachineStep(step) || getStepKindWithoutStage(step.kind) !== 'shut-guests') return [];
+    // If the step has not finished, some of its guests may have ignored the request.
     return (step.dependants ?? [])
-      .filter(({ vmid }) => stopped.has(vmid))
-      .map(({ vmid, title }): Outage => ({ vmid, title, span: [known.startedAtMs, findRecoveryTimeMs(vmid, known.endedAtMs, state)] }));
+      .filter(({ vmid }) => stopped.has(vmid) && (known.status === 'done' || wasFoundStopped(vmid, fromMs, state)))
+      .map(({ vmid, title }): Outage => ({
+        vmid,
+        title,
+        span: [fromMs, findRecoveryTimeMs(vmid, known.status === 'done' ? known.endedAtMs : fromMs, state)],
+      }));
   });
+}
+
+/** Returns true if the run has had to start the guest since that time, or leaves it stopped. */
+function wasFoundStopped(vmid: number, sinceMs: number, { guests, temporaryChanges, timeline }: TimedRun): boolean {
+  return (
+    guests.some((move) => move.vmid === vmid && move.how === 'start' && isAtOrAfter(timeline, move.startedAtMs, sinceMs)) ||
+    temporaryChanges.some((change) => change.kind === 'guest-stopped' && change.vmid === vmid && !isReportedAsStopping(change))
+  );
 }
 
 /** Lists the outages of guests that were shut down for a rollback. */
@@ -175,6 +193,18 @@ function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
     const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
     const toMs = rollback?.span[1] ?? (following?.how === 'start' ? findRecoveryTimeMs(vmid, following.startedAtMs, state) : undefined);
     return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs] }];
+  });
+}
+
+/** The step goes on to probe the canary, which is running again once its temporary change is closed. */
+function listCanaryOutages(state: TimedRun): readonly Outage[] {
+  return [...state.droppedSteps, ...state.steps.values()].flatMap((known): readonly Outage[] => {
+    if (known.step.kind !== 'canary' || known.status === 'waiting' || known.remembered['needsRestart'] !== true) return [];
+    const { vmid, title } = known.step.canary;
+    const fromMs = known.firstAtMs ?? known.startedAtMs;
+    const requestedAtMs = state.changedAtMs[`guest/${vmid}`];
+    const wasRequested = requestedAtMs !== undefined && isAtOrAfter(state.timeline, requestedAtMs, fromMs);
+    return wasRequested ? [{ vmid, title, span: [fromMs, findRecoveryTimeMs(vmid, fromMs, state)] }] : [];
   });
 }
 

@@ -3,14 +3,14 @@ import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry, GuestOperation } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
-import { isMachineStep, buildNodeStepId } from '../../model/plan/step.ts';
+import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatTimeOfDay } from '../terminal/time-format.ts';
-import { getTimeSpanUnionDurationMs, computeGuestDowntimes } from './guest-downtime.ts';
+import { getTimeSpanUnionDurationMs, computeGuestDowntimes, listStepOutages } from './guest-downtime.ts';
 
 export interface GuestHistoryEntry {
   /**
-   * What happened to the guest. `restart` is the guest's restart after its own upgrade. The following events were not requested by
+   * What happened to the guest. `restart` is the guest's restart after its own upgrade, or as a canary. The following events were not requested by
    * proxroll, so their duration is unknown: `ha-manager` (moved by the HA manager), `with-its-node` (stopped when its node went down) and
    * `up-again` (started at boot or by the HA manager).
    */
@@ -46,7 +46,12 @@ export interface GuestHistory {
 
 /** Returns the histories ordered by VMID. Guests that the run did not affect are omitted. */
 export function buildGuestHistories(state: RunState, entries: readonly JournalEntry[]): readonly GuestHistory[] {
-  const events = [...listMoveEvents(state, entries), ...listIndirectEvents(state, entries)];
+  const events = [
+    ...listMoveEvents(state, entries),
+    ...listHaEvents(state),
+    ...listStepEvents(state, entries),
+    ...listIndirectEvents(entries),
+  ];
   const known = new Set(events.map(({ vmid }) => vmid));
   const down = new Map(computeGuestDowntimes(state).map(({ vmid, ms }) => [vmid, ms]));
   const all = [...events, ...listLegacyHaEvents(state).filter(({ vmid }) => !known.has(vmid))].sort(
@@ -122,15 +127,33 @@ function listMoveEvents(state: RunState, entries: readonly JournalEntry[]): read
   });
 }
 
-/**
- * Lists the events that proxroll did not request itself. These are moves by the HA manager, as observed by the steps that waited for
- * them, and guests that stop and start with their node.
- */
-function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[]): readonly GuestEvent[] {
+/** A move that only a step's result shows is dated by the start of that step, because the result can be hours later. */
+function listHaEvents({ haActions, steps }: RunState): readonly GuestEvent[] {
+  return haActions.map(({ vmid, title, from, to = from, restarted, atMs, step }) => {
+    const known = step === undefined ? undefined : steps.get(step);
+    const startedAtMs = known?.status === 'done' && known.endedAtMs === atMs ? (known.firstAtMs ?? known.startedAtMs) : atMs;
+    return { vmid, title, leg: { how: 'ha-manager', from, to, startedAtMs, end: 'arrived', ...omitUndefined({ restarted }) }, on: to };
+  });
+}
+
+/** A step journals a temporary change before it stops a guest. Without one, it has found the guest stopped or restarted already. */
+function listStepEvents(state: RunState, entries: readonly JournalEntry[]): readonly GuestEvent[] {
+  const stops = entries.flatMap(({ at, event }) =>
+    event.type === 'change.made' && event.change.kind === 'guest-stopped' ? [{ at, ...event.change }] : [],
+  );
+  return listStepOutages(state).flatMap(({ vmid, title, how, span: [startedAtMs, endedAtMs] }) => {
+    const own = stops.filter((stop) => stop.vmid === vmid);
+    const on = (own.find(({ at }) => at >= startedAtMs) ?? own.at(-1))?.home;
+    const took = how === 'restart' ? { tookMs: endedAtMs - startedAtMs } : {};
+    return on === undefined ? [] : [{ vmid, title, leg: { how, from: on, to: on, startedAtMs, ...took, end: 'arrived' }, on }];
+  });
+}
+
+/** Lists the guests that go down with their node, and those that run again without a start of their own. */
+function listIndirectEvents(entries: readonly JournalEntry[]): readonly GuestEvent[] {
   const locations = new Map<number, string>();
   const began = new Map<string, number>();
   const left = new Map<number, TemporaryGuestChange>();
-  const homes = new Map<number, string>();
   const events: GuestEvent[] = [];
   const addEvent = (guest: Pick<GuestEvent, 'vmid' | 'title'>, historyEntry: Omit<GuestHistoryEntry, 'end'> & { readonly to: string }) =>
     events.push({ vmid: guest.vmid, title: guest.title, leg: { ...historyEntry, end: 'arrived' }, on: historyEntry.to });
@@ -138,8 +161,8 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
     // A step is started a second time after a pause. The first start time is kept, because guests may have left the node before the pause.
     if (event.type === 'step.started' && !began.has(event.step)) began.set(event.step, at);
     if (event.type === 'guest.arrived') locations.set(event.vmid, event.on);
+    if (event.type === 'ha.moved') locations.set(event.vmid, event.to);
     if (event.type === 'change.made' && event.change.kind === 'guest-left') left.set(event.change.vmid, event.change);
-    if (event.type === 'change.made' && event.change.kind === 'guest-stopped') homes.set(event.change.vmid, event.change.home);
     if (event.type === 'change.reverted' && 'vmid' in event.change) {
       const { change } = event;
       const to = locations.get(change.vmid) ?? change.home;
@@ -150,22 +173,10 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
     const [, node = '', kind] = event.step.split('/');
     const startedAtMs = began.get(event.step) ?? at;
     began.delete(event.step);
-    const step = steps.get(event.step)?.step;
-    if (kind === 'restart' && step !== undefined && isMachineStep(step) && step.guest !== undefined) {
-      const { vmid } = step.guest;
-      const on = homes.get(vmid) ?? '';
-      const historyEntry = { how: 'restart', from: on, to: on, startedAtMs, tookMs: at - startedAtMs, end: 'arrived' } as const;
-      if (on !== '') events.push({ vmid, title: node, leg: historyEntry, on });
-    }
     if (kind === 'reboot')
       for (const change of left.values())
         if (change.home === node) addEvent(change, { how: 'with-its-node', from: node, to: node, startedAtMs });
-    for (const guest of event.managed ?? []) {
-      const from = locations.get(guest.vmid) ?? node;
-      locations.set(guest.vmid, guest.on);
-      if (from === guest.on) continue;
-      addEvent(guest, { how: 'ha-manager', from, to: guest.on, startedAtMs, ...(guest.kind === 'lxc' ? { restarted: true } : {}) });
-    }
+    for (const { vmid, on } of event.managed ?? []) locations.set(vmid, on);
   }
   return events;
 }
@@ -269,6 +280,7 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
       return `${when} running again on ${historyEntry.to ?? historyEntry.from}`;
     case 'ha-manager':
       if (historyEntry.to === undefined) return `${when} moved off ${historyEntry.from} by the HA manager`;
+      if (historyEntry.to === historyEntry.from) return `${when} seen to have gone down during the HA maintenance of ${historyEntry.from}`;
       return `${when} ${historyEntry.from} → ${historyEntry.to}, by the HA manager${historyEntry.restarted === true ? ' with a restart' : ''}`;
     default:
       return historyEntry.how satisfies never;

@@ -34,6 +34,7 @@ import { listSkippedMachines } from '../../engine/journal/skipped-machines.ts';
 import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/journal/outcome.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import type { RunTargets } from '../../model/plan/targets.ts';
+import { getInstalledPackages } from '../../engine/journal/machine-changes.ts';
 
 export interface RunReport {
   /** The format version is incremented when the meaning of a field changes. */
@@ -123,7 +124,7 @@ export interface NodeReport extends Pick<
   readonly result: MachineResult;
   readonly endedAtMs?: number;
   readonly spans: readonly StepTimeSpan[];
-  /** Says whether `packages` lists what was `installed` (once the upgrade has finished) or what is only `planned`. */
+  /** Says whether `packages` lists what was `installed`, which is only a part of the plan after a failed upgrade, or what is only `planned`. */
   readonly packagesAre: 'installed' | 'planned';
   readonly packages: readonly PackageReport[];
   readonly removed: readonly string[];
@@ -219,7 +220,10 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
 }
 
 function isMove(entry: GuestHistory['operations'][number]): boolean {
-  return (entry.how === 'ha-manager' || entry.how.endsWith('-migration')) && (entry.end === 'arrived' || entry.end === 'left-to-ha');
+  return (
+    ((entry.how === 'ha-manager' && entry.to !== entry.from) || entry.how.endsWith('-migration')) &&
+    (entry.end === 'arrived' || entry.end === 'left-to-ha')
+  );
 }
 
 /** These steps apply to all nodes, and run before the first node is updated or after the last one. */
@@ -236,8 +240,10 @@ function buildNodeReport(
   const nodePlan = state.plan?.nodePlans.find((other) => other.node === node);
   const upgrade = state.steps.get(`pve/${node}/upgrade`);
   const machine = state.plan?.machines?.find((other) => other.node === node);
-  const set: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
-  const isInstalled = upgrade?.status === 'done' || (machine?.set !== undefined && row.status === 'done');
+  const installed = getInstalledPackages(node, state);
+  const isInstalled = installed.extent === 'all' || installed.extent === 'part';
+  const planned: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
+  const set = isInstalled ? installed.set : planned;
   const restart = spans.filter((span) => span.kind === 'reboot' && span.untouched !== true).at(-1);
   const before = state.waves.find((wave) => wave.wave === `before:${node}`)?.before;
   return {

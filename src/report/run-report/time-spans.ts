@@ -1,9 +1,10 @@
 /** Reconstructs from a run's journal when each step, pause and interruption began and ended. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
-import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
+import type { PauseCode } from '../../model/run/pause.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
-import { buildNodeStepId, type StepId } from '../../model/plan/step.ts';
+import type { StepId } from '../../model/plan/step.ts';
+import { createJournalReducer } from '../../engine/journal/run-state-reducer.ts';
 
 /** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {
@@ -22,7 +23,7 @@ export interface StepTimeSpan {
    * the step are subtracted. Nothing is subtracted for a step that reverted a temporary change while the run was already paused.
    */
   readonly tookMs: number;
-  /** This is set if the run paused before the step had changed anything. */
+  /** This is set if the step has not got past its checks, or had no effect. */
   readonly untouched?: true;
   /** This is true if a resumed run found that the step had already completed. */
   readonly foundDone: boolean;
@@ -68,12 +69,15 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
   };
   /** Ends the current pause, and returns whether there was one. */
   const endPause = (at: number): boolean => {
-    const open = pauses.at(-1);
-    if (open === undefined || open.endedAtMs !== undefined) return false;
-    pauses[pauses.length - 1] = { ...open, endedAtMs: at };
+    const last = pauses.at(-1);
+    if (last === undefined || last.endedAtMs !== undefined) return false;
+    pauses[pauses.length - 1] = { ...last, endedAtMs: at };
     return true;
   };
-  for (const [index, { at, event }] of entries.entries()) {
+  const reduce = createJournalReducer();
+  const open = new Set<StepId>();
+  for (const [index, entry] of entries.entries()) {
+    const { at, event } = entry;
     switch (event.type) {
       case 'run.began':
         executingNode = event.node;
@@ -83,6 +87,7 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         // A node has several Ceph restarts, so their ids name the daemons instead of the step kind.
         const kind = /^restart-(osds$|mon\.|mgr\.|mds\.)/.test(name) ? 'restart-ceph' : name;
         abandonSpans(at, ({ id }) => id === event.step);
+        open.add(event.step);
         steps.push({ id: event.step, node, kind, why: event.why, startedAtMs: at, foundDone: false, retries: [] });
         break;
       }
@@ -110,8 +115,6 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         // An attempt to resume can fail before it is written to the journal. The previous pause then has no end yet, so it is ended here.
         endPause(at);
         pauses.push({ startedAtMs: at, code: event.code, what: event.headline, ...omitUndefined({ step: event.step }) });
-        if (event.step !== undefined && getPauseCodeProperties(event.code).gate === true)
-          updateLatestSpan(steps, event.step, (span) => (isOpen(span) ? { ...span, untouched: true } : span));
         break;
       }
       case 'run.resumed': {
@@ -124,19 +127,6 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         )
           orphaned.push({ startedAtMs: before.at, endedAtMs: at });
         executingNode = event.node;
-        // Unfinished steps are retried when the run resumes and may then change something, so they lose their `untouched` flag.
-        for (const [index, { untouched: _, ...span }] of steps.entries()) if (isOpen(span)) steps[index] = span;
-        break;
-      }
-      case 'change.made':
-      case 'change.reverted': {
-        // If the reboot was cancelled after the node's OSDs had been stopped, the reboot step is marked as having changed nothing. The mark
-        // is removed if the OSDs are stopped again.
-        if (event.change.kind !== 'osds-stopped') break;
-        const isCalledOff = event.type === 'change.reverted' && event.rebootCalledOff === true;
-        updateLatestSpan(steps, buildNodeStepId(event.change.node, 'reboot'), ({ untouched: _, ...span }) =>
-          isCalledOff && isOpen(span) ? { ...span, untouched: true } : span,
-        );
         break;
       }
       case 'run.abandoned':
@@ -144,6 +134,14 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         endPause(at);
         break;
       default:
+    }
+    const state = reduce(entry);
+    // The state forgets a step that is planned again or dropped, so each open span follows it.
+    for (const id of open) {
+      const stepState = state.steps.get(id);
+      const isHeld = stepState?.status === 'in-flight' && stepState.held !== undefined;
+      if (stepState?.status !== 'in-flight') open.delete(id);
+      else updateLatestSpan(steps, id, ({ untouched: _, ...span }) => (isHeld ? { ...span, untouched: true } : span));
     }
   }
   const endMs = entries.at(-1)?.at ?? 0;

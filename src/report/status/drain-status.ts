@@ -1,10 +1,9 @@
 /** Describes a node that `proxroll drain` has emptied. Status, report, notifications and the web UI all share this wording. */
 import { findDrainedNode, findUnverifiedDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
+import { findLastHaTarget, type RunState } from '../../engine/journal/run-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
-import { findLastHaLocation } from './temporary-changes.ts';
 
 export interface DrainStatus extends DrainedNode {
   readonly movedGuests: readonly MovedGuest[];
@@ -40,7 +39,7 @@ function listMovedGuests(state: RunState): readonly MovedGuest[] {
   const movedByHa = (state.plan?.nodePlans ?? [])
     .flatMap(({ guests }) => guests)
     .filter(({ vmid, method }) => method === 'ha-manager' && !migrated.some((guest) => guest.vmid === vmid))
-    .map(({ vmid, title }) => ({ vmid, title, ...omitUndefined({ to: findLastHaLocation(vmid, state) }) }));
+    .map(({ vmid, title }) => ({ vmid, title, ...omitUndefined({ to: findLastHaTarget(state, vmid) }) }));
   return [...migrated, ...movedByHa].sort((a, b) => a.vmid - b.vmid);
 }
 

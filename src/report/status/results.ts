@@ -4,16 +4,23 @@
 import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
-import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
+import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
 import { listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
-import { isRunOver, type MachinePatchOutcome, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
+import {
+  getEffectiveStepStatus,
+  isRunOver,
+  listActingSteps,
+  type MachinePatchOutcome,
+  type RecordedPause,
+  type RunState,
+} from '../../engine/journal/run-state.ts';
 import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
-import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { describeStep, formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import {
   formatDrainOutcome,
@@ -26,6 +33,7 @@ import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } from '../../engine/journal/outcome.ts';
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
+import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/journal/machine-changes.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -69,7 +77,8 @@ export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, s
   const outcome = getTurnOutcome(done, state);
   const label = machineOutcomeLabels[outcome];
   if (wasReturnedToService(done, state)) return { label, what: 'back in service', remaining };
-  return { label, what: outcome === 'failed' || wasTurnSkipped(done, state) ? '' : describeAppliedChanges(done, state), remaining };
+  if (outcome === 'failed') return { label, what: describeChangesOfFailedTurn(done, state), remaining };
+  return { label, what: wasTurnSkipped(done, state) ? '' : describeAppliedChanges(done, state), remaining };
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
@@ -102,29 +111,35 @@ function describeAppliedChanges(
   return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
 }
 
+/** Returns `12 packages installed, restarted`, or an empty string if the machine is as it was. The notes of a rollback say the rest. */
+function describeChangesOfFailedTurn({ node, stage }: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): string {
+  if (stage === undefined || wasRolledBack(node, state)) return '';
+  const { extent, set } = getInstalledPackages(node, state);
+  return [
+    ...(extent === 'unknown' ? ['packages may be partly installed'] : []),
+    ...(set.changes.length === 0 ? [] : [`${pluralize(set.changes.length, 'package')} installed`]),
+    ...{ done: ['restarted'], 'in-flight': ['restart not completed'], waiting: [] }[getRestartStatus(node, state)],
+  ].join(', ');
+}
+
 /** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
-function listPartialChanges(
-  { node, stage = 'pve', steps }: MachineStatusRow,
-  { steps: stepStates, phase, paused, lastAtMs }: RunState,
-): readonly string[] {
-  const getStatus = (kind: string) => {
-    const id = `${stage}/${node}/${kind}`;
-    const status = stepStates.get(id)?.status;
-    // If a safety check paused the run, the upgrade or reboot command has not been issued, so the step has changed nothing yet.
-    const isHeld = phase !== 'running' && paused?.step === id && getPauseCodeProperties(paused.code).gate === true;
-    return isHeld || stepStates.get(id)?.isCalledOff === true ? 'waiting' : status;
-  };
-  const upgrade = steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'upgrade') ? (getStatus('upgrade') ?? 'waiting') : undefined;
-  const reboot = getStatus('reboot');
+function listPartialChanges({ node, stage = 'pve', steps }: MachineStatusRow, state: RunState): readonly string[] {
+  const { phase, lastAtMs } = state;
+  const upgrade = steps.some(({ kind }) => /^(dnf-|apk-)?upgrade$/.test(getStepKindWithoutStage(kind)))
+    ? getInstalledPackages(node, state)
+    : undefined;
+  const rebootState = state.steps.get(`${stage}/${node}/reboot`);
+  const reboot = rebootState && getEffectiveStepStatus(rebootState);
   return [
     ...(upgrade === undefined
       ? []
       : [
           {
-            done: 'packages installed',
-            'in-flight': phase === 'running' ? 'installing packages' : 'packages may be partly installed',
-            waiting: 'packages unchanged',
-          }[upgrade],
+            all: 'packages installed',
+            part: `only ${pluralize(upgrade.set.changes.length, 'package')} installed`,
+            unknown: phase === 'running' ? 'installing packages' : 'packages may be partly installed',
+            none: 'packages unchanged',
+          }[upgrade.extent],
         ]),
     ...(reboot === undefined
       ? []
@@ -135,6 +150,7 @@ function listPartialChanges(
             waiting: 'not rebooted',
           }[reboot],
         ]),
+    ...(getRestartStatus(node, state) === 'done' ? ['restarted'] : []),
   ];
 }
 
@@ -180,11 +196,10 @@ export function chooseNodeOrMachineLabel(all: readonly StagedMachine[]): 'machin
 }
 
 /** Counts the installed packages and the reboots so far, including those on machines that failed later. */
-export function countInstalledPackagesAndReboots({ steps, nodesDone }: RunState): { readonly packages: number; readonly reboots: number } {
-  const done = [...steps.values()].flatMap(({ step, status }) => (status === 'done' ? [step] : []));
-  const onNodes = done.reduce((sum, step) => sum + (step.kind === 'upgrade' ? step.set.changes.length : 0), 0);
-  const elsewhere = nodesDone.reduce((sum, { stage, packages }) => sum + (stage === undefined ? 0 : packages), 0);
-  return { packages: onNodes + elsewhere, reboots: done.filter(({ kind }) => /^(reboot|.*:restart)$/.test(kind)).length };
+export function countInstalledPackagesAndReboots(state: RunState): { readonly packages: number; readonly reboots: number } {
+  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.node));
+  const packages = [...machines].reduce((sum, machine) => sum + getInstalledPackages(machine, state).set.changes.length, 0);
+  return { packages, reboots: listRebootedMachines(state).length };
 }
 
 /** Summarizes a run for the subject of a notification, for example `3 nodes patched` or `ct 111 (shop) failed, 2 nodes patched`. */
@@ -346,13 +361,15 @@ export function formatPauseTitle({ code }: RecordedPause): string {
  * @param drain - The drained node, if the run is waiting for `proxroll undrain`.
  */
 export function listPauseDetails(
-  { headline, code, step, atMs, evidence, advice, by, votes }: RecordedPause,
+  { headline, code, step, atMs, evidence, advice, by, votes, isStepHeld }: RecordedPause,
   guestsDown: readonly string[],
   drain?: DrainStatus,
 ): readonly (readonly [name: string, text: string])[] {
   return [
     ['what', `${headline} [${code}]`],
-    ...(step === undefined || drain !== undefined ? [] : [['step', formatStepTitle(step)] as const]),
+    ...(step === undefined || drain !== undefined
+      ? []
+      : [['step', isStepHeld === true ? formatHeldStepTitle(step) : formatStepTitle(step)] as const]),
     ['since', `${formatDateTime(atMs)}${by === undefined ? '' : `, by ${by}`}`],
     ['seen', evidence],
     ...(drain === undefined || drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)] as const]),
@@ -362,6 +379,11 @@ export function listPauseDetails(
     // A paused run does not monitor the cluster, so the line includes a time: someone may have started the guests since then.
     ...(guestsDown.length === 0 ? [] : [['down', `${guestsDown.join(', ')} (as of ${formatTimeOfDay(atMs)})`] as const]),
   ];
+}
+
+function formatHeldStepTitle(step: string): string {
+  const { machine, activity } = describeStep(step);
+  return `${machine}: checks before ${activity}`;
 }
 
 export function formatPauseDetails(
@@ -394,7 +416,7 @@ export function listGuestsStoppedByRun(state: GuestChangeState): readonly string
 
 function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps }: GuestChangeState): boolean {
   // A `guest-left` change means that the guest was neither moved nor shut down, so the guest is down only while its node reboots.
-  if (kind === 'guest-left') return steps.get(buildNodeStepId(home, 'reboot'))?.status === 'in-flight';
+  if (kind === 'guest-left') return listActingSteps({ steps }).some(({ id }) => id === buildNodeStepId(home, 'reboot'));
   const last = guests.filter((move) => move.vmid === vmid).at(-1);
   if (last?.end === 'stayed') return last.down === true;
   return last?.end === 'arrived' && (last.how === 'shutdown' || last.how === 'halt' || last.how === 'offline-migration');

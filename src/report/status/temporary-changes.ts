@@ -4,16 +4,17 @@ import type { JournalEntry } from '../../model/run/event.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
 import {
   getTemporaryChangeId,
+  isChangeInPlace,
   formatRevertCommand,
   describeTemporaryChange,
   type TemporaryGuestChange,
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
-import type { GuestMove, RunState } from '../../engine/journal/run-state.ts';
+import { findLastHaTarget, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 
-type GuestMoveState = Pick<RunState, 'guests' | 'steps'>;
+type GuestMoveState = Pick<RunState, 'guests' | 'haActions'>;
 
 export interface TemporaryChangeStatus {
   readonly what: string;
@@ -43,7 +44,7 @@ export function getTemporaryChangeStatus(
     };
   if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
-  const observed = change.kind === 'ha-moved' ? findLastHaLocation(vmid, state) : undefined;
+  const observed = change.kind === 'ha-moved' ? findLastHaTarget(state, vmid) : undefined;
   return observed === undefined ? defaults : { ...defaults, what: `${title} was moved from ${home} to ${observed} by the HA manager` };
 }
 
@@ -76,21 +77,11 @@ function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, fr
   return to === home ? `${title} is migrating back from ${from} to ${home}` : `${title} is migrating from ${from} to ${to}`;
 }
 
-/** Returns the node on which an HA-managed guest was last observed by a finished step. */
-export function findLastHaLocation(vmid: number, { steps }: GuestMoveState): string | undefined {
-  const observed = [...steps.values()].flatMap((step) =>
-    step.status === 'done'
-      ? (step.managed ?? []).filter((guest) => guest.vmid === vmid).map(({ on }) => ({ on, atMs: step.endedAtMs }))
-      : [],
-  );
-  return observed.sort((a, b) => a.atMs - b.atMs).at(-1)?.on;
-}
-
 export function formatTemporaryChanges(state: RunState, width: number): readonly string[] {
   const { run, node, temporaryChanges, changedAtMs } = state;
   return formatTitledBlock(
     `temporary changes of run ${run} on ${node}`,
-    temporaryChanges.flatMap((change) => {
+    temporaryChanges.filter(isChangeInPlace).flatMap((change) => {
       const { what, byHand } = getTemporaryChangeStatus(change, state);
       return [
         ...wrapWithIndent('  ', what, width),
@@ -103,7 +94,7 @@ export function formatTemporaryChanges(state: RunState, width: number): readonly
 
 export function buildTemporaryChangesJson(state: RunState) {
   const { run, node: by, temporaryChanges, changedAtMs } = state;
-  return temporaryChanges.map((change) => ({
+  return temporaryChanges.filter(isChangeInPlace).map((change) => ({
     id: getTemporaryChangeId(change),
     ...change,
     run,
@@ -137,7 +128,7 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
     const id = getTemporaryChangeId(event.change);
     const openIndex = records.findIndex((record) => record.id === id && record.returnedAtMs === undefined);
     const before = records[openIndex];
-    if (event.type === 'change.made') {
+    if (event.type === 'change.made' && isChangeInPlace(event.change)) {
       const record = {
         id,
         what: describeTemporaryChange(event.change),
@@ -149,7 +140,8 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
       else records[openIndex] = record;
     } else if (before !== undefined) {
       const { byHand: _byHand, ...rest } = before;
-      records[openIndex] = { ...rest, returnedAtMs: at, ...omitUndefined({ detail: event.detail }) };
+      const detail = event.type === 'change.made' ? 'by somebody else' : event.detail;
+      records[openIndex] = { ...rest, returnedAtMs: at, ...omitUndefined({ detail }) };
     }
   }
   const statuses = new Map(state.temporaryChanges.map((change) => [getTemporaryChangeId(change), getTemporaryChangeStatus(change, state)]));

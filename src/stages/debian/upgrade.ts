@@ -208,11 +208,17 @@ function isRestartCertain(machine: string, context: RunContext): boolean {
 }
 
 /**
- * Handles packages that have appeared since the machine's steps were planned.
+ * Handles packages that have appeared since the machine's steps were planned, and journals them for the report.
  *
  * @throws PauseError if the run may not install them.
  */
-export async function admitChangedPackages(
+export async function admitChangedPackages(step: Pick<UpgradeTarget, 'node' | 'set'>, now: PackageSet, context: RunContext): Promise<void> {
+  await assertChangedPackagesAdmitted(step, now, context);
+  const changes = now.changes.filter(({ name, to }) => !step.set.changes.some((planned) => planned.name === name && planned.to === to));
+  await context.record({ type: 'packages.added', node: step.node, changes });
+}
+
+async function assertChangedPackagesAdmitted(
   { node, set }: Pick<UpgradeTarget, 'node' | 'set'>,
   now: PackageSet,
   context: RunContext,

@@ -20,6 +20,7 @@ import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
 import { listFinalCephProblems } from './steps/late-ceph-failures.ts';
 import { listFinalKernelProblems } from './steps/kernel-errors.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { recordHaActivity } from './rollout/ha-activity.ts';
 
 export const pveStage: NodePatchStage = {
   name: 'pve',
@@ -48,6 +49,7 @@ export const pveStage: NodePatchStage = {
   listFinalKernelProblems,
   listFinalCephProblems,
   listFailedHaGuests,
+  recordHaActivity,
   readVotes: readQuorumVotes,
   planRevertSteps,
   planRevertStepsAtPause,

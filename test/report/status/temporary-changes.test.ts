@@ -65,6 +65,4 @@ const cases: readonly (readonly [obligation: string, loan: TemporaryGuestChange,
   ],
 ];
 for (const [obligation, temporaryChange, last, what, byHand] of cases)
-  test(obligation, () =>
-    assert.deepEqual(getTemporaryChangeStatus(temporaryChange, { guests: [last], steps: new Map() }), { what, byHand }),
-  );
+  test(obligation, () => assert.deepEqual(getTemporaryChangeStatus(temporaryChange, { guests: [last], haActions: [] }), { what, byHand }));

@@ -13,7 +13,7 @@ do:
     as: no-answer
     host: pve2
     command: systemctl show proxroll-reboot
-  - when: pve/pve2/reboot started
+  - when: pve/pve2/reboot acting
     disk: full
   - when: +10m after pve2 comes up
     disk: roomy

@@ -11,11 +11,12 @@ import { restartMachineHandler } from './restart.ts';
 import { runUpdateCommandHandler } from './update-command.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
+import { withPartialUpgradeResult } from './partial-upgrade.ts';
 
 const nonAptHandlers = Object.fromEntries(
   nonAptDistributions.flatMap((system) => [
     [`${system.tool}-refresh`, createNonAptRefreshHandler(system)],
-    [`${system.tool}-upgrade`, withPoolCheck(createNonAptUpgradeHandler(system))],
+    [`${system.tool}-upgrade`, withPartialUpgradeResult(withPoolCheck(createNonAptUpgradeHandler(system)), system)],
   ]),
 ) as Readonly<Record<`${NonAptDistribution['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
 
@@ -23,7 +24,7 @@ const sharedHandlers = {
   refresh: refreshMachinePackageListsHandler,
   fetch: withPoolCheck(downloadMachinePackagesHandler),
   snapshot: withPoolCheck(takeSnapshotHandler),
-  upgrade: withPoolCheck(upgradeMachineHandler),
+  upgrade: withPartialUpgradeResult(withPoolCheck(upgradeMachineHandler)),
   'update-app': withPoolCheck(runUpdateCommandHandler),
   agent: installGuestAgentHandler,
   'agent-device': enableGuestAgentHandler,

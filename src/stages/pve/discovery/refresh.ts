@@ -14,6 +14,7 @@ import type { QuorumVotes } from '../../../model/run/event.ts';
 import { listUnreadStorageFacts } from '../../../gates/dependencies.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { listNewHaMoves } from './ha-moves.ts';
 
 export interface ClusterWithGuests {
   readonly cluster: ClusterState;
@@ -29,7 +30,8 @@ export interface RefreshedClusterState extends ClusterWithGuests {
 }
 
 /**
- * Updates the cluster state from the files in /etc/pve. Nodes with a ZFS cache are also asked for their memory usage.
+ * Updates the cluster state from the files in /etc/pve. Nodes with a ZFS cache are also asked for their memory usage. Moves by the HA
+ * manager are journaled here, because the step that sees them may never finish.
  *
  * @throws UnreadableStateError if the guests' locations or the HA state cannot be read.
  * @throws ShellError
@@ -62,6 +64,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
     ha: view.ha,
     ...getClusterSettings(view.cluster),
   };
+  for (const move of listNewHaMoves(context.state(), cluster)) await context.record(move);
   const ageS = measureAge(readTimeline(context), previous.takenAtMs).ms / 1000;
   const isNew = ({ status, uptimeS }: NodeResource) => (uptimeS === undefined ? status === 'unknown' : uptimeS < ageS);
   const booted = new Set([...rows.values()].flatMap((row) => (isNew(row) ? [row.name] : [])));

@@ -1,22 +1,17 @@
 /** Watches the HA manager move guests off a node in maintenance. */
-import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
+import type { RunState } from '../../../engine/journal/run-state.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
-import { buildNodeStepId, type DrainStep } from '../../../model/plan/step.ts';
+import type { DrainStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { explainWhyNotInHaMaintenance, hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { once, requestPause, warn, type GuestAction, type GuestDecision } from './actions.ts';
 import type { Situation } from './situation.ts';
-
-/** Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance. */
-export function getHaServicesBeforeMaintenance(node: string, run: RunState): ReadonlySet<string> {
-  const services = getStepRecoveryData(run, buildNodeStepId(node, 'maintenance-on'))?.['services'];
-  return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
-}
+import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 /** Builds the result of a drain or return, which journals where each HA guest of the node is now. */
 export function buildStepResult(node: string, { run, observed }: Situation): Extract<StepProbeResult, { yes: true }> {

@@ -14,9 +14,10 @@ import type { InterruptionCircumstances } from '../discovery/name-server-activit
 import { getMigrationOptions } from '../placement/targets.ts';
 import { identifyGuest, recordChange, rememberGuest, skipGuest, startOperation, warn, type GuestAction } from './actions.ts';
 import { findGuestChange } from './guest-state.ts';
-import { findHaNode, getHaServicesBeforeMaintenance } from './ha-evacuation.ts';
+import { findHaNode } from './ha-evacuation.ts';
 import { isPermanentFailure, listFailedTasks } from './ha-failures.ts';
 import { getAttempts, isUp, type Situation } from './situation.ts';
+import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 export const policyObstacle = 'the policy for this guest does not allow migration';
 

@@ -11,13 +11,14 @@ import { findUnsettledHaState, updateHaSettleProgress, type UnsettledHaState } f
 import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
 import { countFreeMigrationSlots, isAtIncomingMigrationLimit, type InFlightMove } from '../placement/concurrency.ts';
 import { act, decideFirst, end, markBlocked, once, requestPause, type GuestAction, type GuestDecision, rememberGuest } from './actions.ts';
-import { buildStepResult, describePendingHaContainerStart, getHaServicesBeforeMaintenance, hasOwnHaMaintenance } from './ha-evacuation.ts';
+import { buildStepResult, describePendingHaContainerStart, hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { recordStrandedHaGuests } from './ha-return.ts';
 import { findDuePhase } from './offline-move.ts';
 import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
 import { sendHome } from './send-home.ts';
 import { getAttempts, isBlockedFor, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
 import { isGuestNextInStartOrder, needsUnavailableShare, needsUnavailableSharedStorage } from './start-order.ts';
+import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 /** How long a stopped guest waits for its shared storage. After that it is started anyway, so that Proxmox VE reports what is wrong. */
 const storageTimeoutMs = 5 * 60_000;

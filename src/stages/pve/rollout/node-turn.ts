@@ -52,6 +52,7 @@ import { waitForCephOfPatchedNodes } from '../steps/late-ceph-failures.ts';
 import { assertNoLateKernelErrors } from '../steps/kernel-errors.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
 import { addCanariesToTurn, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
+import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -112,7 +113,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   const done: RunEvent = {
     type: 'node.done',
     node,
-    packages: installed.changes.length,
+    packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
     left: [...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),

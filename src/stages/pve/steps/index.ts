@@ -23,6 +23,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { pinKernelHandler, rejectHandler, unpinKernelHandler } from './rollback.ts';
 import { canaryHandler } from './canary.ts';
+import { readPartialAptUpgrade } from '../../debian/partial-upgrade.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
@@ -41,6 +42,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
   upgrade: {
+    readPartialResult: ({ node, set }, _remembered, context) => readPartialAptUpgrade(node, set, context),
     ...createAptUpgradeHandler(
       (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
       (context) => context.prefetchClusterState(),

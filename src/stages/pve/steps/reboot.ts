@@ -45,7 +45,7 @@ import { chooseRebootMethod } from '../plan/reboot-method.ts';
 import { handOverCephDaemons } from './ceph-handover.ts';
 import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
-import { assertNodeIsShuttingDown, requestNodeReboot, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
+import { assertNodeIsShuttingDown, requestNodeReboot, isRebootUnderWay, isNodeUpSinceBeforeRebootRequest } from './reboot-request.ts';
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
@@ -68,6 +68,7 @@ interface BeforeReboot {
 }
 
 export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
+  preparesFirst: true,
   // After a crash, the journaled boot ID is the only way to tell whether our reboot has happened.
   remember: async ({ id, node }, context) => {
     const { bootId } = preRebootStateCache.put(id, await readPreRebootState(node, context), context);
@@ -123,6 +124,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       throw error;
     }
     try {
+      await context.record({ type: 'step.acting', step: id });
       await requestNodeReboot(node, method, context);
     } catch (error) {
       await tryStartingStoppedOsds(node, context);
@@ -175,6 +177,11 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       return { yes: true, kernel: running, detail: `quick boot, kernel ${running}` };
     const instead = by === undefined ? '' : `, with a normal boot instead of the ${fastRebootLabels[by]}`;
     return { yes: true, kernel: running, detail: `kernel ${running}${instead}` };
+  },
+  // The request may have failed, or its process may have died before it was sent.
+  readPartialResult: async ({ node, by }, { bootId }, context) => {
+    if (!getNodeOrThrow(context.getClusterState(), node).host.answered || (await isRebootUnderWay(node, context))) return undefined;
+    return hasRestarted(by, bootId, await runQuery(getHostShell(context, node), bootIdQuery)) ? undefined : { effect: 'none' };
   },
   onTimeout: ({ node, trial, by }, evidence) => ({
     code: 'reboot.deadline',

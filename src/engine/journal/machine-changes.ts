@@ -1,0 +1,51 @@
+/** Reads from the journal what a run has installed on each machine, and which it has rebooted, however their turns have ended. */
+import { emptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
+import { getStepKindWithoutStage, isMachineStep } from '../../model/plan/step.ts';
+import { getEffectiveStepStatus, type RunState, type StepState } from './run-state.ts';
+
+export type InstalledPackages =
+  | { readonly extent: 'all' | 'part'; readonly set: PackageSet }
+  /** `unknown` means that an upgrade has begun, and that the run has not seen how far it got. */
+  | { readonly extent: 'none' | 'unknown'; readonly set: typeof emptyPackageSet };
+
+function findStep({ steps, droppedSteps }: RunState, machine: string, kind: RegExp): StepState | undefined {
+  return [...steps.values(), ...droppedSteps].find(({ step }) => step.node === machine && kind.test(getStepKindWithoutStage(step.kind)));
+}
+
+export function wasRolledBack(machine: string, state: RunState): boolean {
+  return findStep(state, machine, /^roll-back$/)?.status === 'done';
+}
+
+/** Extends the packages of a machine's upgrade step by those that were admitted right before it ran. */
+export function withAddedPackages(set: PackageSet, machine: string, { addedPackages }: RunState): PackageSet {
+  const added = addedPackages.flatMap(({ node, changes }) => (node === machine ? changes : []));
+  if (added.length === 0) return set;
+  return { ...set, changes: [...new Map([...set.changes, ...added].map((change) => [change.name, change])).values()] };
+}
+
+export function getInstalledPackages(machine: string, state: RunState): InstalledPackages {
+  const upgrade = findStep(state, machine, /^(dnf-|apk-)?upgrade$/);
+  const planned = upgrade !== undefined && 'set' in upgrade.step ? upgrade.step.set : undefined;
+  if (upgrade === undefined || planned === undefined || wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
+  if (upgrade.status === 'done') {
+    // A machine's step keeps its original packages when the operator accepts further ones.
+    const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ node }) => node === machine)?.set : undefined;
+    return { extent: 'all', set: withAddedPackages(admitted ?? planned, machine, state) };
+  }
+  if (upgrade.status === 'in-flight' && upgrade.installed !== undefined) return { extent: 'part', set: upgrade.installed };
+  return { extent: getEffectiveStepStatus(upgrade) === 'waiting' ? 'none' : 'unknown', set: emptyPackageSet };
+}
+
+/** Returns how far the restart of a machine other than a node has got. It is `waiting` if none has begun. */
+export function getRestartStatus(machine: string, state: RunState): StepState['status'] {
+  const restart = findStep(state, machine, /^restart$/);
+  return restart === undefined ? 'waiting' : getEffectiveStepStatus(restart);
+}
+
+/** Lists the machines that the run has rebooted. One that has not come back counts once the run has stopped waiting for it. */
+export function listRebootedMachines({ steps, droppedSteps, phase }: RunState): readonly string[] {
+  const over = [...steps.values()].filter(({ status }) => status === 'done' || phase !== 'running');
+  return [...over, ...droppedSteps].flatMap((known) =>
+    /^(reboot|.*:restart)$/.test(known.step.kind) && getEffectiveStepStatus(known) !== 'waiting' ? [known.step.node] : [],
+  );
+}

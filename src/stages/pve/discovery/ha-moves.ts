@@ -1,0 +1,52 @@
+/** Finds the moves that the HA manager has made at the run's request, by comparing the cluster with the journal. */
+import { getHaLocation, getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { buildNodeStepId } from '../../../model/plan/step.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { RunEvent } from '../../../model/run/event.ts';
+import { listHaServices } from './ha-settled.ts';
+
+/** Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance. */
+export function getHaServicesBeforeMaintenance(node: string, run: RunState): ReadonlySet<string> {
+  const services = getStepRecoveryData(run, buildNodeStepId(node, 'maintenance-on'))?.['services'];
+  return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
+}
+
+export interface HaMaintenanceTurn {
+  readonly node: string;
+  /** When the run first began to put the node into maintenance. */
+  readonly sinceMs: number;
+}
+
+/**
+ * Returns the turn whose HA maintenance may still move guests. A completed turn has waited for the HA manager, but one that was given up has
+ * not.
+ */
+export function findOpenHaMaintenanceTurn({ steps, droppedSteps, nodesDone }: RunState): HaMaintenanceTurn | undefined {
+  const turns = [...droppedSteps, ...steps.values()].flatMap((known) => {
+    const sinceMs = known.firstAtMs ?? (known.status === 'waiting' ? undefined : known.startedAtMs);
+    return known.step.kind === 'maintenance-on' && sinceMs !== undefined ? [{ node: known.step.node, sinceMs }] : [];
+  });
+  const last = turns.at(-1);
+  return nodesDone.some(({ node, givenUp }) => node === last?.node && givenUp !== true) ? undefined : last;
+}
+
+/** Lists the guests that the HA manager moves for this node's maintenance. */
+export function listGuestsOfHaMaintenance(node: string, run: RunState, cluster: ClusterState): readonly GuestFacts[] {
+  const away = listHaServices(cluster).flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [sid] : []));
+  const moved = run.haActions.flatMap((action) => (action.turn === node ? [getHaServiceId(action)] : []));
+  const services = new Set([...getHaServicesBeforeMaintenance(node, run), ...away, ...moved]);
+  return valueOrDefault(cluster.guests, []).filter((guest) => guest.ha !== undefined && services.has(getHaServiceId(guest)));
+}
+
+export function listNewHaMoves(run: RunState, cluster: ClusterState): readonly RunEvent[] {
+  const turn = findOpenHaMaintenanceTurn(run)?.node;
+  if (turn === undefined) return [];
+  return listGuestsOfHaMaintenance(turn, run, cluster).flatMap((guest): readonly RunEvent[] => {
+    const { vmid, kind, node: to, ha } = guest;
+    const from = getHaLocation(run, vmid, turn);
+    const restart = kind === 'lxc' && ha?.requested === 'started' ? { restarted: true as const } : {};
+    return from === to ? [] : [{ type: 'ha.moved', vmid, kind, title: formatGuestTitle(guest), turn, from, to, ...restart }];
+  });
+}
