@@ -17,6 +17,7 @@ import type { HttpRequest } from '../src/ports/http.ts';
 import { PauseError } from '../src/model/run/pause.ts';
 import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
 import { plantedPromiseBugs } from './planted-promise-bugs.ts';
+import { plantedReportBugs } from './planted-report-bugs.ts';
 import { plantedSelectorBugs } from './planted-selector-bugs.ts';
 import { plantedUpdateBugs } from './planted-update-bugs.ts';
 
@@ -97,6 +98,7 @@ function hideOlderRelease(real: Ports): Ports {
 export const plantedBugs: readonly PlantedBug[] = [
   ...plantedPromiseBugs,
   ...plantedUpdateBugs,
+  ...plantedReportBugs,
   ...plantedSelectorBugs,
   {
     invariant: 33,

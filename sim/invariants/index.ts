@@ -45,6 +45,7 @@ import { checkPoolsNotFilled, checkVotesStayRouted } from './underneath.ts';
 import { checkSnapshotLeftoversReported } from './snapshots.ts';
 import { checkNoFailedKernelBooted, checkNoRejectedVersionInstalled } from './bad-updates.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
+import { checkReportMatchesRun } from './report/truthful-report.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -104,6 +105,7 @@ export const invariants: readonly Invariant[] = [
   { number: 48, name: 'no snapshot or upgrade of a guest fills its pool', findViolation: checkPoolsNotFilled },
   { number: 50, name: 'a new kernel waits for the timer and for the lead node', findViolation: checkKernelWaitsKept },
   { number: 52, name: 'damage from a restart is never reported as success', findViolation: checkRestartDamageReported },
+  { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },
 ];
 
 /** Returns one line for each invariant that was broken. */

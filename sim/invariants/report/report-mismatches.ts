@@ -1,0 +1,90 @@
+/** Compares what a run says about itself with what it has done. */
+import type { ReportClaims } from './report-text.ts';
+import type { RunEffects } from './run-effects.ts';
+
+export function listReportMismatches(report: ReportClaims, effects: RunEffects): readonly string[] {
+  return [
+    ...compareInterruptions(report, effects.interruptions),
+    ...compareReboots(report, effects.reboots),
+    ...comparePackages(report, effects),
+  ];
+}
+
+function compareInterruptions({ interrupted, totals }: ReportClaims, { caused, happened }: RunEffects['interruptions']): readonly string[] {
+  return [
+    ...[...caused].filter((guest) => !interrupted.includes(guest)).map((guest) => `the report omits that ${guest} was interrupted`),
+    ...interrupted
+      .filter((guest) => !happened.has(guest))
+      .map((guest) => `the report says that ${guest} was interrupted, but it kept running`),
+    ...(totals.interrupted === interrupted.length
+      ? []
+      : [`the report counts ${totals.interrupted} interrupted guests, but lists ${interrupted.length}`]),
+  ];
+}
+
+function findResult({ results }: ReportClaims, machine: string): string {
+  return results.find((row) => row.startsWith(`${machine} `)) ?? '';
+}
+
+/** Nodes have a table of their reboots. The restart of any other machine is a part of its result. */
+function compareReboots(report: ReportClaims, { caused, happened }: RunEffects['reboots']): readonly string[] {
+  const { rebootedNodes, totals } = report;
+  const isNamed = (machine: string): boolean => {
+    const result = findResult(report, machine).slice(machine.length).trim();
+    // The row also has the planned work, which says what happened only if the turn was completed.
+    const isCompleted = !/^(failed|stopped)/.test(result);
+    return rebootedNodes.includes(machine) || (isCompleted ? /\brestart \(/ : /\brestarted|restart (was )?not completed/).test(result);
+  };
+  return [
+    ...[...caused].filter((machine) => !isNamed(machine)).map((machine) => `the report omits the reboot of ${machine}`),
+    ...rebootedNodes.filter((node) => !happened.has(node)).map((node) => `the report lists a reboot of ${node}, which stayed up`),
+    ...report.results.flatMap((row) => {
+      const node = /^(\S+) .*(its reboot was not completed|not back from its reboot)/.exec(row)?.[1];
+      return node === undefined || happened.has(node) ? [] : [`the report says that a reboot of ${node} has begun, but it stayed up`];
+    }),
+    ...(totals.reboots >= caused.size ? [] : [`the report counts ${totals.reboots} reboots, but ${[...caused].join(', ')} rebooted`]),
+  ];
+}
+
+/** A run that cannot read a machine whose upgrade has failed cannot count its packages, and must say so. */
+function comparePackages(report: ReportClaims, { packages: { caused, happened }, getFinalVersion }: RunEffects): readonly string[] {
+  const { installed, totals } = report;
+  const count = [...installed.values()].flat().length;
+  const describe = (names: readonly string[], text: string): readonly string[] =>
+    names.length === 0 ? [] : [`${text}: ${names.slice(0, 3).join(', ')}${names.length > 3 ? ', ...' : ''}`];
+  return [
+    ...[...caused].flatMap(([machine, names]) => {
+      if (findResult(report, machine).includes('packages may be partly installed')) return [];
+      const omitted = [...names].filter((name) => installed.get(machine)?.some((listed) => listed.name === name) !== true);
+      return describe(omitted, `the report omits packages that were installed on ${machine}`);
+    }),
+    ...[...installed].flatMap(([machine, packages]) => {
+      const invented = packages.filter(
+        ({ name, from }) => happened.get(machine)?.has(name) !== true && getFinalVersion(machine, name) === from,
+      );
+      return describe(
+        invented.map(({ name }) => name),
+        `the report lists packages that ${machine} does not have`,
+      );
+    }),
+    ...(totals.packages === count ? [] : [`the report counts ${totals.packages} installed packages, but lists ${count}`]),
+  ];
+}
+
+/**
+ * Checks the downtime in a run's last log line or in its last message. They name up to three guests of each kind, and count the others.
+ *
+ * @param source - What the text is, such as `the last log line`.
+ */
+export function listSummaryMismatches(source: string, text: string, { interruptions }: RunEffects): readonly string[] {
+  const downtime = /downtime: (.*?)(;|\.\s|\.$|$)/im.exec(text)?.[1] ?? '';
+  const named = [...downtime.matchAll(/\b(?:vm|ct) \d+/g)].map(([guest]) => guest);
+  const counted = [...downtime.matchAll(/\b(\d+) (?:guests|containers)/g)].reduce((sum, [, count]) => sum + Number(count), 0);
+  const omitted = [...interruptions.caused].filter((guest) => !named.includes(guest));
+  return [
+    ...(omitted.length > counted ? [`${source} omits the downtime of ${omitted.join(', ')}`] : []),
+    ...named
+      .filter((guest) => !interruptions.happened.has(guest))
+      .map((guest) => `${source} gives a downtime for ${guest}, which kept running`),
+  ];
+}

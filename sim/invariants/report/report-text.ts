@@ -1,0 +1,54 @@
+/** Reads the claims of a run's report from its text, as printed for a terminal that is wide enough for every line. */
+
+export const unwrappedWidth = 100_000;
+
+interface ListedPackage {
+  readonly name: string;
+  /** The version that it has replaced, unless it is new. */
+  readonly from: string | undefined;
+}
+
+export interface ReportClaims {
+  /** The guests whose row says that they were interrupted. */
+  readonly interrupted: readonly string[];
+  readonly rebootedNodes: readonly string[];
+  /** The packages that are listed as installed, by machine. */
+  readonly installed: ReadonlyMap<string, readonly ListedPackage[]>;
+  /** What happened to each machine, in the report's words. */
+  readonly results: readonly string[];
+  readonly totals: { readonly packages: number; readonly reboots: number; readonly interrupted: number };
+}
+
+export function parseReportText(text: string): ReportClaims {
+  const [head = '', ...blocks] = text.split(/\n+(?=\S)/);
+  const readSection = (title: string): readonly string[] =>
+    (blocks.find((block) => block.startsWith(`${title}\n`)) ?? '').split('\n').slice(1);
+  const totals = head.split('\n').find((line) => /^ {2}(\d+ of \d+ |manual maintenance)/.test(line)) ?? '';
+  const readTotal = (pattern: RegExp): number => Number(pattern.exec(totals)?.[1] ?? 0);
+  return {
+    interrupted: readSection('Guests').flatMap((row) =>
+      /(at most [\w ]+|while the HA manager restarted it)$/.test(row) ? (/^ +((?:vm|ct) \d+)/.exec(row)?.[1] ?? []) : [],
+    ),
+    rebootedNodes: readSection('Reboots').flatMap((row) => /^ {2}(\S+) .*\b\d\d:\d\d\b/.exec(row)?.[1] ?? []),
+    installed: readInstalledPackages(readSection('Packages')),
+    results: readSection('Plan and what happened').map((row) => row.trim()),
+    totals: {
+      packages: readTotal(/(\d+) packages? installed/),
+      reboots: readTotal(/(\d+) reboots?/),
+      interrupted: readTotal(/(\d+) interrupted/),
+    },
+  };
+}
+
+function readInstalledPackages(lines: readonly string[]): ReportClaims['installed'] {
+  const installed = new Map<string, readonly ListedPackage[]>();
+  let packages: ListedPackage[] = [];
+  for (const line of lines) {
+    const [, machines, state] = /^ {2}(\S.*): \d+ packages? (installed|planned)/.exec(line) ?? [];
+    if (machines !== undefined) packages = [];
+    if (state === 'installed') for (const machine of machines?.split(', ') ?? []) installed.set(machine, packages);
+    const [, name, from] = /^ {4}(\S+)(?: security)?;? +(?:(\S+) →|new,) /.exec(line) ?? [];
+    if (name !== undefined) packages.push({ name, from });
+  }
+  return installed;
+}
