@@ -9,6 +9,7 @@ import { diffPackageSets, emptyPackageSet, isPackageSubset } from '../model/pack
 import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
 import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
 import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
+import { restoreLegacyRestartCauses } from '../model/plan/possible-restarts.ts';
 import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
@@ -60,6 +61,19 @@ export function admitPlanRevision(request: PlanRevisionRequest): PlanRevisionVer
   return refused.length === 0 || listAcceptedIds(run).includes(id)
     ? { kind: 'admit', widenings }
     : { kind: 'pause', widenings: refused, id };
+}
+
+/**
+ * Decides whether a guest or machine may get a restart that has turned out to be necessary after its upgrade. That takes an announcement
+ * in every run, because the advance notice has told people what goes down.
+ */
+export function admitLateRestart(
+  machine: string,
+  { admitted, run, config }: Pick<PlanRevisionRequest, 'admitted' | 'run' | 'config'>,
+): boolean {
+  // The plan in a journal of 0.5.0 may announce a restart that the approved plan with the same digest did not.
+  const { machines = [] } = isRunBoundToPlan(run, config) ? admitted : restoreLegacyRestartCauses(admitted);
+  return machines.some((turn) => turn.node === machine && restartsMachine(turn));
 }
 
 /**

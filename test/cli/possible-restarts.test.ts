@@ -1,4 +1,4 @@
-/** A restart that is decided after the upgrade is announced beforehand, or else a bound run leaves it as remaining work. */
+/** A restart that is decided after the upgrade is announced beforehand, or else it is left as remaining work. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeSpec, OsSpec, PackageSpec } from '../../sim/world/spec.ts';
@@ -108,19 +108,23 @@ test('leaves a restart that was forbidden at the approval as remaining work, whi
   assert.equal(await readStatus(program, 'ct 110 (shop)'), 'up-to-date');
 });
 
-for (const [run, config, restarts, logged] of [
-  ['a bound run leaves it', approvedPlans, 0, /a restart is due \(required by libssl3t64\) but the plan did not announce it/],
-  ['another run revises its plan and performs it', '', 1, /plan revised; ct 110 \(shop\): may be restarted/],
+for (const [run, config] of [
+  ['a bound run', approvedPlans],
+  ['any other run', ''],
 ] as const)
-  test(`if only the new version of a package requests a reboot, ${run}`, async () => {
+  test(`if only the new version of a package requests a reboot, ${run} leaves it to the next, which announces it`, async () => {
     const program = await createProgram({ pending: [plainUpdate] }, `${config}${patchShop}`);
     await program.calls(['approve', '--yes']);
     program.onRunEvent = (event) => {
       if (event.type === 'step.done' && event.step.endsWith('/upgrade')) getGuestSystem(program).rebootRequired.push('libssl3t64');
     };
+    assert.equal(await readGuestsDown(program), 'none');
     await runTimer(program);
-    assert.equal(countRestarts(program), restarts);
-    assert.match(program.log, logged);
+    assert.equal(countRestarts(program), 0);
+    assert.match(program.log, /a restart is due \(required by libssl3t64\) but the plan did not announce it/);
+    assert.match((await program.calls(['approve', '--yes'])).err, /restart \(required by libssl3t64\)/);
+    await runTimer(program);
+    assert.equal(countRestarts(program), 1);
   });
 
 for (const [outcome, update, restarts] of [
@@ -137,7 +141,7 @@ for (const [outcome, update, restarts] of [
     assert.equal(countRestarts(program), restarts);
   });
 
-test('finds a fix that appears between the plan and the upgrade', async () => {
+test('finds a fix that appears between the plan and the upgrade, and restarts for it in the next run', async () => {
   const nano = { name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' };
   const program = await createProgram(
     { pending: [nano], installed: { libssl3t64: '3.5.1-1' } },
@@ -147,6 +151,9 @@ test('finds a fix that appears between the plan and the upgrade', async () => {
   program.onRunEvent = (event) => {
     if (event.type === 'plan.made') apt.pending.push(toSimPendingPackage(pointReleaseFix, apt.installed));
   };
+  await runTimer(program);
+  assert.deepEqual([countRestarts(program), await readStatus(program, 'ct 110 (shop)')], [0, 'restart-needed']);
+  program.onRunEvent = () => undefined;
   await runTimer(program);
   assert.equal(countRestarts(program), 1);
 });

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { admitPlanRevision, isRunBoundToPlan, mayInstallOtherPackages, type PlanRevisionRequest } from '../../src/gates/plan-revision.ts';
+import {
+  admitLateRestart,
+  admitPlanRevision,
+  isRunBoundToPlan,
+  mayInstallOtherPackages,
+  type PlanRevisionRequest,
+} from '../../src/gates/plan-revision.ts';
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import type { PlannedHook } from '../../src/model/run/hook.ts';
 import {
@@ -155,4 +161,15 @@ test('only a run that is not bound installs other packages in a later window', (
   assert.equal(mayInstallOtherPackages(run, config), true);
   assert.equal(mayInstallOtherPackages(run, approvedPlans), false);
   assert.equal(mayInstallOtherPackages({ ...run, ...bound }, config), false);
+});
+
+test('admits a restart after the upgrade only if the plan announced it for that machine', () => {
+  const admits = (changes: Partial<MachinePlan>, run = {}, name = 'nas') =>
+    admitLateRestart(name, { admitted: machine({ node: 'nas', steps: [], ...changes }), run, config });
+  const announced = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
+  assert.deepEqual([admits(announced), admits(announced, bound), admits(announced, {}, 'other')], [true, true, false]);
+  assert.deepEqual([admits({}), admits({}, bound)], [false, false]);
+  assert.equal(admitLateRestart('nas', { admitted: node(), run: {}, config }), false);
+  const noteOfEarlierRelease = { note: 'is restarted if old code of libssl3t64 is still in use after the upgrade' };
+  assert.deepEqual([admits(noteOfEarlierRelease), admits(noteOfEarlierRelease, bound)], [true, false]);
 });

@@ -88,7 +88,7 @@ const nodePlan = object<NodePlan>({
 });
 
 const restartCause = object<RestartCause>({
-  kind: [oneOf(...restartCauseKinds), 'What can need the restart. `unforeseen` marks a restart that a run has added to its plan.'],
+  kind: [oneOf(...restartCauseKinds), 'What can need the restart.'],
   packages: [texts, 'The packages concerned.'],
 });
 
@@ -118,7 +118,7 @@ const machinePlan = object<MachinePlan>({
   beforeNodes: [flag, 'True if the guest is upgraded before the nodes, because patching its node restarts it anyway.'],
   precheck: [optional(step), 'The check that follows such an early upgrade.'],
   lateRestart: [optional(step), 'The restart that is added if the upgrade turns out to need one.'],
-  restartCauses: [optional(list(restartCause)), 'What can make that restart necessary. Without this, a bound run does not perform it.'],
+  restartCauses: [optional(list(restartCause)), 'What can make that restart necessary. Without this, the run does not perform it.'],
   alone: [flag, 'True if no other machine is patched at the same time.'],
   hasHooks: [flag, 'True if hooks run for this machine.'],
   note: noteField,

@@ -3,12 +3,10 @@
  * or a process keeps the old code of a security fix.
  */
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
-import { isRunBoundToPlan } from '../../gates/plan-revision.ts';
+import { admitLateRestart } from '../../gates/plan-revision.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
-import { reviseMachinePlan } from '../../model/plan/revise-plan.ts';
 import { formatManualRestartAdvice, formatStageRestartCommand } from '../../model/restart-need.ts';
-import { getAdmittedPlan, submitRevisedPlan } from '../planning/admit-revision.ts';
+import { getAdmittedPlan } from '../planning/admit-revision.ts';
 import type { RunContext } from '../run-context.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { getPlannedMachine } from './planned-settings.ts';
@@ -29,7 +27,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const isForbidden = isRestartForbidden(machinePlan, context);
   if (rest.some((step) => isRestartStep(step) && getStepStatus(step, state) === 'waiting')) {
     // Releases up to 0.5.0 added the step without asking the admission gate.
-    if (isForbidden || !(await admitRestart(node, context)))
+    if (isForbidden || !isRestartAdmitted(node, context))
       await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest.filter((step) => !isRestartStep(step)) });
     return false;
   }
@@ -39,24 +37,14 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
   if ('why' in reasons) return false;
   if (reasons.length === 0) return true;
-  if (await admitRestart(node, context))
+  if (isRestartAdmitted(node, context))
     await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });
   return false;
 }
 
-/**
- * Asks the admission gate for the machine's restart. A refusal does not pause the run, because the machine is in service and must still be
- * verified while it can be rolled back.
- */
-async function admitRestart(machine: string, context: RunContext): Promise<boolean> {
-  if (isRestartAnnounced(machine, context)) return true;
-  const restartCauses = [{ kind: 'unforeseen', packages: [] }] as const;
-  const revised = reviseMachinePlan(getAdmittedPlan(context), machine, (old) => ({ ...old, restartCauses }));
-  return (await submitRevisedPlan(revised, context)).kind === 'admit';
-}
-
-function isRestartAnnounced(machine: string, context: RunContext): boolean {
-  return getAdmittedPlan(context).machines?.some((other) => other.node === machine && findOwnRestart(other) !== undefined) === true;
+/** A refusal does not pause the run, because the machine is in service and must still be verified while it can be rolled back. */
+function isRestartAdmitted(machine: string, context: RunContext): boolean {
+  return admitLateRestart(machine, { admitted: getAdmittedPlan(context), run: context.state(), config: context.runtime.config });
 }
 
 /** Returns a note for the user if a machine that was patched without a restart needs one, or if that cannot be determined. */
@@ -72,10 +60,10 @@ export async function listPendingRestartNotes(
   return [`a restart is due (${reasons.join('; ')})${obstacle}; next: ${formatRestartAdvice(machinePlan, context)}`];
 }
 
-/** Returns true if only the run's binding to its plan keeps the machine from being restarted. */
+/** Returns true if only the admission gate keeps the machine from being restarted. */
 function isRestartUnannounced(machinePlan: MachinePlan, context: RunContext): boolean {
   const isAllowed = machinePlan.lateRestart !== undefined && !isRestartForbidden(machinePlan, context);
-  return isAllowed && isRunBoundToPlan(context.state(), context.runtime.config) && !isRestartAnnounced(machinePlan.node, context);
+  return isAllowed && !isRestartAdmitted(machinePlan.node, context);
 }
 
 /** Returns true if the plan has or allows a restart, but the machine has got `reboot: never` since. */

@@ -1,6 +1,6 @@
 /** Enforces `admitPlanRevision` wherever a run plans again, and journals the revised plan before anything acts on it. */
 import assert from 'node:assert/strict';
-import { admitPlanRevision, type PlanRevisionVerdict, type PlanWidening } from '../../gates/plan-revision.ts';
+import { admitPlanRevision, type PlanWidening } from '../../gates/plan-revision.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -27,21 +27,14 @@ export function getAdmittedPlan(context: RunContext): Plan {
  * @throws PauseError if the run may not widen its plan in this way.
  */
 export async function admitRevisedPlan(revised: Plan, context: RunContext, withdrawnOn?: string): Promise<void> {
-  const verdict = await submitRevisedPlan(revised, context, withdrawnOn);
-  if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
-}
-
-/** Makes the revised plan the run's plan if the gate admits it. The caller decides what a refusal means. */
-export async function submitRevisedPlan(revised: Plan, context: RunContext, withdrawnOn?: string): Promise<PlanRevisionVerdict> {
   const admitted = getAdmittedPlan(context);
   const verdict = admitPlanRevision({ admitted, revised, withdrawnOn, run: context.state(), config: context.runtime.config });
-  if (verdict.kind === 'pause') return verdict;
-  if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return verdict;
+  if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
+  if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return;
   for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
     await context.record({ type: 'warned', subject, headline: `the available updates differ from the plan; ${what}`, advice: '' });
   const added = verdict.widenings.filter((widening) => !isAboutPackages(widening)).map(formatWidening);
   await context.record({ type: 'plan.revised', plan: revised, added });
-  return verdict;
 }
 
 /** Returns the plan with the guests that a node's steps would now disrupt, and the hooks that they would run. */

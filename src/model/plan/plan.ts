@@ -70,10 +70,7 @@ export interface MachinePlan {
    * allowed.
    */
   readonly lateRestart?: MachineStep;
-  /**
-   * What can make that restart necessary. If this is missing, the plan does not announce the restart, and a run that is bound to the plan
-   * leaves it as remaining work.
-   */
+  /** What can make that restart necessary. If this is missing, the plan does not announce the restart, and it becomes remaining work. */
   readonly restartCauses?: readonly RestartCause[];
   /** True if this machine must not be patched in parallel with another machine, because other machines depend on it or it has hooks. */
   readonly alone?: true;
@@ -85,10 +82,9 @@ export interface MachinePlan {
   readonly note?: string;
 }
 
-export const restartCauseKinds = ['security-fix', 'unread-changelog', 'reboot-request', 'update-command', 'unforeseen'] as const;
+export const restartCauseKinds = ['security-fix', 'unread-changelog', 'reboot-request', 'update-command'] as const;
 
 export interface RestartCause {
-  /** `unforeseen` appears only in the revised plan of a run that is not bound, once the restart has turned out to be necessary. */
   readonly kind: (typeof restartCauseKinds)[number];
   readonly packages: readonly string[];
 }

@@ -25,8 +25,6 @@ function describeRestartCause({ kind, packages }: RestartCause): string {
       return `the upgrade of ${names} requests a reboot`;
     case 'update-command':
       return 'the update command makes that necessary';
-    case 'unforeseen':
-      return 'the upgrade has made that necessary';
     default:
       return kind satisfies never;
   }

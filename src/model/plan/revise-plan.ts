@@ -13,7 +13,7 @@ export function reviseNodePlan(plan: Plan, node: string, revise: (nodePlan: Node
   return { ...plan, nodePlans: plan.nodePlans.map((nodePlan) => (nodePlan.node === node ? revise(nodePlan) : nodePlan)) };
 }
 
-export function reviseMachinePlan(plan: Plan, machine: string, revise: (machinePlan: MachinePlan) => MachinePlan): Plan {
+function reviseMachinePlan(plan: Plan, machine: string, revise: (machinePlan: MachinePlan) => MachinePlan): Plan {
   return {
     ...plan,
     machines: (plan.machines ?? []).map((machinePlan) => (machinePlan.node === machine ? revise(machinePlan) : machinePlan)),

@@ -2,16 +2,11 @@ intent: A guest or machine whose upgrade asks for a restart must be restarted, o
 world: three-nodes
 due: []
 guests:
-  120: { kind: lxc, name: web, on: pve2, inside: &shop { pending: [{ name: shop, from: 1.0-1, to: 1.1-1 }] } }
+  120: { kind: lxc, name: web, on: pve2, inside: &shop { pending: [{ name: shop, from: 1.0-1, to: 1.1-1, requests-reboot: true }] } }
   121: { kind: lxc, name: db, on: pve2, inside: *shop }
   122: { kind: lxc, name: ha, on: pve3, ha: {}, inside: *shop }
-machines: { 192.0.2.6: { name: media, pending: [{ name: shop, from: 1.0-1, to: 1.1-1 }] } }
+machines: { 192.0.2.6: { name: media, pending: [{ name: shop, from: 1.0-1, to: 1.1-1, requests-reboot: true }] } }
 config:
   guests: { patch: { 120: web, 121: { name: db, reboot: never }, 122: ha } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
-do:
-  - { when: guests/ct 120 (web)/upgrade done, call: lies, host: ct 120 (web), command: cat /run/reboot-required.pkgs, says: shop }
-  - { when: guests/ct 121 (db)/upgrade done, call: lies, host: ct 121 (db), command: cat /run/reboot-required.pkgs, says: shop }
-  - { when: guests/ct 122 (ha)/upgrade done, call: lies, host: ct 122 (ha), command: cat /run/reboot-required.pkgs, says: shop }
-  - { when: machines/media/upgrade done, call: lies, host: media, command: cat /run/reboot-required.pkgs, says: shop }
 expect: { run: finished, guests: { 120: { interruptions: 1 }, 121: { interruptions: 0 }, 122: { interruptions: 0 } } }
