@@ -441,3 +441,54 @@ for (const [fields, advice] of [
     const { code, reason } = rebootHandler.onTimeout({ ...step, ...fields }, 'no answer');
     assert.deepEqual([code, reason.advice], ['reboot.deadline', advice]);
   });
+
+async function beginOnBootedNode(harness: EngineHarness): ReturnType<typeof begin> {
+  const { world } = harness;
+  Object.assign(world.node('pve2'), { bootedAtMs: world.timers.now() - 30_000, guestsIssuedAtMs: world.timers.now() + 10_000 });
+  await harness.drive(harness.context.refreshClusterState());
+  return begin(harness);
+}
+
+test('repeats all checks once a booted node has started its guests', async () => {
+  const harness = await createHarness(cephElsewhere);
+  const { run } = await beginOnBootedNode(harness);
+  harness.world.ceph.checks.set('OSD_FULL', { severity: 'HEALTH_ERR', message: '1 full osd(s)' });
+  assert.match(await run(), /^check.blocked: Ceph reports an error/);
+});
+
+for (const wait of ['the guests of a booted node', 'a missing vote'])
+  test(`stops waiting for ${wait} as soon as the administrator pauses`, async () => {
+    const harness = await createHarness(qdevice);
+    const { run } = await (wait === 'a missing vote' ? begin(harness) : beginOnBootedNode(harness));
+    harness.world.node('pve2').guestsIssuedAtMs = Number.POSITIVE_INFINITY;
+    harness.world.corosync.setQdevice(false);
+    harness.after(3000, () => harness.request('pause'));
+    assert.match(await run(), /^asked/);
+  });
+
+test('does not reboot if all votes are present but the cluster has no quorum', async () => {
+  const harness = await createHarness('world: two-nodes\nquorum: { two-node: true }');
+  const { memo } = await begin(harness);
+  const { stdout } = await harness.drive(harness.world.execute(harness.world.node('pve1'), ['corosync-quorumtool', '-s']));
+  const does = { kind: 'exits', exitCode: 2, stdout: stdout.replace(/(Quorate: +)Yes/, '$1No').replace(/(Flags:.*)Quorate/, '$1'), stderr: '' } as const;
+  harness.faults.arm({ command: 'corosync-quorumtool', does, times: 100 });
+  const { reason } = await harness.driveToPause(rebootHandler.run(step, memo, harness.context));
+  assert.deepEqual([reason.headline, reason.advice], ['cannot reboot pve2: the cluster has no quorum', 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume']);
+});
+
+for (const [how, yaml, fields] of [
+  ['a normal reboot', '', {}],
+  ['a soft reboot', `${soft}\nconfig: { reboot_by: soft }`, { by: 'soft' }],
+] as const)
+  test(`leaves kexec alone when ${how} is called off`, async () => {
+    const harness = await createHarness(yaml);
+    const { run } = await begin(harness, fields);
+    harness.beforeCommand(/corosync-quorumtool/, () => harness.request('pause'));
+    assert.match(await run(), /^asked/);
+    assert.equal(harness.countCommands(/kexec/), 0);
+  });
+
+test('does not ask an excluded node that is switched off for its tasks', async () => {
+  const harness = await createHarness('nodes: { pve4: { off: true }, pve5: {} }\nconfig: { nodes: { pve4: { patch: false } } }');
+  assert.deepEqual([await (await begin(harness)).run(), harness.countCommands(/^pve4:/)], ['requested', 0]);
+});
