@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createBackupChecker } from '../../src/gates/backups.ts';
+import { createBackupChecker, formatBackupAdvice } from '../../src/gates/backups.ts';
 import type { BackupAttempt, BackupListing, StoredBackup } from '../../src/model/guests/backup.ts';
 import type { GuestKind } from '../../src/model/guests/guest.ts';
 import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
-import { guest, node } from '../builders.ts';
+import { guest, node, storage } from '../builders.ts';
 
 const takenAtMs = Date.UTC(2026, 11, 25);
 const ago = (hours: number) => takenAtMs - hours * 3_600_000;
@@ -89,3 +89,29 @@ testVerdicts('any', [
   ['is unknown when a node does not answer', { others: [silent] }, 'unknown: pve3 does not answer'],
   ['ignores such a node when another has the log', { others: [silent], facts: logs(log(3, true)) }, 'ok'],
 ]);
+
+const forBackups = { content: ['backup'] };
+const [local, usb, nfs] = [storage('pve1', 'local', forBackups), storage('pve1', 'usb', forBackups), storage('pve1', 'nfs', forBackups)];
+const unusable = [storage('pve2', 'nfs', forBackups), storage('pve1', 'nfs'), { ...nfs, available: false }];
+
+for (const [what, storages, advice] of [
+  ['a shared storage', knownValue([local, usb, nfs]), 'on pve1: vzdump 101 --storage nfs'],
+  ['another storage than the root file system', knownValue([local, usb]), 'on pve1: vzdump 101 --storage usb'],
+  ['the root file system if nothing else is usable', knownValue([...unusable, local]), 'on pve1: vzdump 101 --storage local'],
+  [
+    'a new storage if none is known',
+    unknownValue('no answer'),
+    'on pve1: vzdump 101 --storage STORAGE, after giving pve1 a storage for backups',
+  ],
+] as const)
+  test(`advises a backup to ${what}`, () => assert.equal(formatBackupAdvice('missing', [guest(101)], { storages }), advice));
+
+test('advises one command for each node, and only to wait if a backup is running', () => {
+  const guests = [guest(101), guest(102, { node: 'pve2' }), guest(103)];
+  const cluster = { storages: knownValue([nfs, { ...nfs, node: 'pve2' }]) };
+  assert.equal(
+    formatBackupAdvice('unknown', guests, cluster),
+    'make that storage available, or make a new backup on pve1: vzdump 101 103 --storage nfs; on pve2: vzdump 102 --storage nfs',
+  );
+  assert.equal(formatBackupAdvice('running', guests, cluster), 'wait until the backup has finished');
+});

@@ -22,7 +22,7 @@ export async function saveApproval(store: StateStore, approval: PlanApproval): P
 /** Returns `undefined` if there is no approval or its file is invalid. */
 async function readApprovalFile(store: StateStore): Promise<PlanApproval | undefined> {
   const text = await store.read(path);
-  // Stryker disable next-line ConditionalExpression: a missing file would also end as a syntax error.
+  // Stryker disable next-line ConditionalExpression,StatementDeletion: a missing file would also end as a syntax error.
   if (text === undefined) return undefined;
   try {
     return approvalSchema.safeParse(JSON.parse(text)).data;

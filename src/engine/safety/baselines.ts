@@ -17,7 +17,6 @@ export function listRunBaselines(context: RunContext): readonly MachineBaseline[
 
 /** The baseline of a deleted guest says nothing about the guest that has taken its VMID, which must not be entered for it. */
 function isReplaced({ guest, uid }: MachineBaseline, context: RunContext): boolean {
-  if (uid === undefined) return false;
   const current = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest?.vmid);
   return current !== undefined && isVmidReused(uid, current);
 }

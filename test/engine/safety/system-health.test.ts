@@ -85,3 +85,9 @@ test('does not excuse a failed lookup as an outage if the local node cannot run 
   ]);
   assert.deepEqual(harness.faults.untriggered, []);
 });
+
+test('takes no baseline of a machine in which commands cannot be run', async () => {
+  const harness = await EngineHarness.create();
+  answer(harness, 'boot_id', '', 126);
+  await assert.rejects(harness.drive(readSystemBaseline(getShell(harness))), { name: 'UnreadableStateError' });
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { startSlowStepStartWarningTimer, type SlowStepStartMonitor } from '../../../src/engine/steps/slow-start.ts';
 import { DiskFullError } from '../../../src/ports/store.ts';
 import { EngineHarness } from '../harness.ts';
@@ -39,5 +40,7 @@ test('fails the step if the warning could not be journaled', async () => {
   const { harness, monitor } = await startMonitor();
   harness.disk.freeBytes = 0;
   await harness.clock.pass(31_000);
+  // Node would report an unhandled rejection now.
+  await setImmediate();
   await assert.rejects(harness.drive(monitor.stop()), DiskFullError);
 });

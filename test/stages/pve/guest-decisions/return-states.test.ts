@@ -284,3 +284,8 @@ for (const [state, cases] of Object.entries(casesByState))
         assert.equal(deriveGuestState(situate(world), 101).state, state);
         assert.deepEqual(summarise(playReturn(world)), expected[observation]);
       });
+
+test('does not move a container home that has taken the VMID of a moved VM', () => {
+  const actions = summarise(playReturn({ journal: movedAway(), guests: [{ ...on('pve2'), kind: 'lxc' }] }));
+  assert.deepEqual(actions, ['close 101: the guest no longer exists, and another one has its VMID gone=true', 'reached']);
+});

@@ -470,10 +470,21 @@ test('does not reboot if all votes are present but the cluster has no quorum', a
   const harness = await createHarness('world: two-nodes\nquorum: { two-node: true }');
   const { memo } = await begin(harness);
   const { stdout } = await harness.drive(harness.world.execute(harness.world.node('pve1'), ['corosync-quorumtool', '-s']));
-  const does = { kind: 'exits', exitCode: 2, stdout: stdout.replace(/(Quorate: +)Yes/, '$1No').replace(/(Flags:.*)Quorate/, '$1'), stderr: '' } as const;
+  const does = {
+    kind: 'exits',
+    exitCode: 2,
+    stdout: stdout.replace(/(Quorate: +)Yes/, '$1No').replace(/(Flags:.*)Quorate/, '$1'),
+    stderr: '',
+  } as const;
   harness.faults.arm({ command: 'corosync-quorumtool', does, times: 100 });
   const { reason } = await harness.driveToPause(rebootHandler.run(step, memo, harness.context));
-  assert.deepEqual([reason.headline, reason.advice], ['cannot reboot pve2: the cluster has no quorum', 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume']);
+  assert.deepEqual(
+    [reason.headline, reason.advice],
+    [
+      'cannot reboot pve2: the cluster has no quorum',
+      'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
+    ],
+  );
 });
 
 for (const [how, yaml, fields] of [
@@ -491,4 +502,20 @@ for (const [how, yaml, fields] of [
 test('does not ask an excluded node that is switched off for its tasks', async () => {
   const harness = await createHarness('nodes: { pve4: { off: true }, pve5: {} }\nconfig: { nodes: { pve4: { patch: false } } }');
   assert.deepEqual([await (await begin(harness)).run(), harness.countCommands(/^pve4:/)], ['requested', 0]);
+});
+
+test('reports that nothing has happened only if the node answers, has not rebooted and is not about to', async () => {
+  const harness = await createHarness();
+  const { context, world } = harness;
+  const { memo, run } = await begin(harness);
+  const read = () => harness.drive(Promise.resolve(rebootHandler.readPartialResult?.(step, memo, context)));
+  const results = [await read()];
+  await run();
+  results.push(await read());
+  await harness.advance(180_000);
+  results.push(await read());
+  world.cut('pve2', true);
+  await harness.drive(context.refreshClusterState());
+  assert.deepEqual([...results, await read()], [{ effect: 'none' }, undefined, undefined, undefined]);
+  assert.deepEqual([rebootHandler.preparesFirst, harness.listEvents('step.acting').length], [true, 1]);
 });
