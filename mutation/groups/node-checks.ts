@@ -15,7 +15,11 @@ export const nodeChecksGroup: AreaGroup = {
     'stages/pve/checks/nodes/packages': [tables, aptSituations],
     'stages/pve/checks/nodes/repositories': [tables, aptSituations],
     'stages/pve/checks/nodes/services': [tables],
-    'stages/pve/checks/nodes/storages': [tables, 'test/stages/pve/checks/cluster/cluster-checks.test.ts'],
+    'stages/pve/checks/nodes/storages': [
+      tables,
+      'test/stages/pve/checks/nodes/storage-outage.test.ts',
+      'test/stages/pve/checks/cluster/cluster-checks.test.ts',
+    ],
     'stages/pve/checks/nodes/tasks': [tables, 'test/stages/pve/checks/cluster/cluster-checks.test.ts'],
   },
 };
