@@ -15,6 +15,7 @@ export function describeStepEvent(event: StepEvent): string {
 }
 
 export function describePartialResult(result: PartialStepResult): string {
+  if (result.effect === 'went-down') return 'it went down';
   return result.effect === 'none' ? 'it had no effect' : `${pluralize(result.installed.changes.length, 'package')} installed`;
 }
 

@@ -10,9 +10,14 @@ export function listReportMismatches(report: ReportClaims, effects: RunEffects):
   ];
 }
 
-function compareInterruptions({ interrupted, totals }: ReportClaims, { caused, happened }: RunEffects['interruptions']): readonly string[] {
+function compareInterruptions(
+  { interrupted, possiblyInterrupted, totals }: ReportClaims,
+  { caused, happened }: RunEffects['interruptions'],
+): readonly string[] {
   return [
-    ...[...caused].filter((guest) => !interrupted.includes(guest)).map((guest) => `the report omits that ${guest} was interrupted`),
+    ...[...caused]
+      .filter((guest) => !interrupted.includes(guest) && !possiblyInterrupted.includes(guest))
+      .map((guest) => `the report omits that ${guest} was interrupted`),
     ...interrupted
       .filter((guest) => !happened.has(guest))
       .map((guest) => `the report says that ${guest} was interrupted, but it kept running`),
@@ -72,15 +77,21 @@ function comparePackages(report: ReportClaims, { packages: { caused, happened },
 }
 
 /**
- * Checks the downtime in a run's last log line or in its last message. They name up to three guests of each kind, and count the others.
+ * Checks the downtime in a run's last log line or in its last message. They name up to three guests of each kind, and count the others. They
+ * leave out the guests that the report calls possibly interrupted.
  *
  * @param source - What the text is, such as `the last log line`.
  */
-export function listSummaryMismatches(source: string, text: string, { interruptions }: RunEffects): readonly string[] {
+export function listSummaryMismatches(
+  source: string,
+  text: string,
+  report: ReportClaims,
+  { interruptions }: RunEffects,
+): readonly string[] {
   const downtime = /downtime: (.*?)(;|\.\s|\.$|$)/im.exec(text)?.[1] ?? '';
   const named = [...downtime.matchAll(/\b(?:vm|ct) \d+/g)].map(([guest]) => guest);
   const counted = [...downtime.matchAll(/\b(\d+) (?:guests|containers)/g)].reduce((sum, [, count]) => sum + Number(count), 0);
-  const omitted = [...interruptions.caused].filter((guest) => !named.includes(guest));
+  const omitted = [...interruptions.caused].filter((guest) => !named.includes(guest) && !report.possiblyInterrupted.includes(guest));
   return [
     ...(omitted.length > counted ? [`${source} omits the downtime of ${omitted.join(', ')}`] : []),
     ...named

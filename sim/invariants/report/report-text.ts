@@ -11,6 +11,8 @@ interface ListedPackage {
 export interface ReportClaims {
   /** The guests whose row says that they were interrupted. */
   readonly interrupted: readonly string[];
+  /** The guests whose row says that they may have stopped without the run seeing it. */
+  readonly possiblyInterrupted: readonly string[];
   readonly rebootedNodes: readonly string[];
   /** The packages that are listed as installed, by machine. */
   readonly installed: ReadonlyMap<string, readonly ListedPackage[]>;
@@ -25,10 +27,11 @@ export function parseReportText(text: string): ReportClaims {
     (blocks.find((block) => block.startsWith(`${title}\n`)) ?? '').split('\n').slice(1);
   const totals = head.split('\n').find((line) => /^ {2}(\d+ of \d+ |manual maintenance)/.test(line)) ?? '';
   const readTotal = (pattern: RegExp): number => Number(pattern.exec(totals)?.[1] ?? 0);
+  const listGuests = (verdict: RegExp): readonly string[] =>
+    readSection('Guests').flatMap((row) => (verdict.test(row) ? (/^ +((?:vm|ct) \d+)/.exec(row)?.[1] ?? []) : []));
   return {
-    interrupted: readSection('Guests').flatMap((row) =>
-      /(at most [\w ]+|while the HA manager restarted it)$/.test(row) ? (/^ +((?:vm|ct) \d+)/.exec(row)?.[1] ?? []) : [],
-    ),
+    interrupted: listGuests(/(at most [\w ]+|while the HA manager restarted it)$/),
+    possiblyInterrupted: listGuests(/possibly$/),
     rebootedNodes: readSection('Reboots').flatMap((row) => /^ {2}(\S+) .*\b\d\d:\d\d\b/.exec(row)?.[1] ?? []),
     installed: readInstalledPackages(readSection('Packages')),
     results: readSection('Plan and what happened').map((row) => row.trim()),

@@ -21,10 +21,10 @@ export function checkReportMatchesRun(history: Pick<RunHistory, 'facts' | 'journ
     if (text === undefined) continue;
     const { entries, state } = parseJournal(id, text);
     const effects = readRunEffects(history, { from: first.at, to: last.at });
-    const report = formatRunReport(buildRunReport(entries), { width: unwrappedWidth, colour: false });
+    const report = parseReportText(formatRunReport(buildRunReport(entries), { width: unwrappedWidth, colour: false }));
     const [mismatch] = [
-      ...listReportMismatches(parseReportText(report), effects),
-      ...listSummaryMismatches('the last log line', formatRunEvent(last.event, state).text, effects),
+      ...listReportMismatches(report, effects),
+      ...listSummaryMismatches('the last log line', formatRunEvent(last.event, state).text, report, effects),
     ];
     if (mismatch !== undefined) return mismatch;
   }

@@ -134,6 +134,7 @@ const guestHistory = object<Item<'guests'>>({
   memoryBytes: [optional(number), "The guest's memory."],
   operations: [list(guestOperation), 'What happened to it, oldest first.', { formerly: 'legs' }],
   interruptedMs: [number, 'An upper bound for the downtime that the run caused.'],
+  mayHaveStopped: [flag, 'True if no downtime was seen, but a shutdown request may have taken effect unobserved.'],
 });
 
 const displacedGuest = object<PostRunGuestCheck['displacedGuests'][number]>({

@@ -163,11 +163,9 @@ function reduceEvent(
       updateRunningStep(steps, event.step, { held: undefined });
       return {};
     case 'step.abandoned':
-      updateRunningStep(
-        steps,
-        event.step,
-        event.effect === 'none' ? { held: 'until-resumed' } : { held: undefined, installed: event.installed },
-      );
+      if (event.effect === 'none') updateRunningStep(steps, event.step, { held: 'until-resumed' });
+      else if (event.effect === 'went-down') updateRunningStep(steps, event.step, { wentDown: true });
+      else updateRunningStep(steps, event.step, { held: undefined, installed: event.installed });
       return {};
     case 'ha.moved': {
       const { type, ...move } = event;
@@ -371,7 +369,7 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   return step;
 }
 
-function updateRunningStep(steps: Map<StepId, StepState>, id: StepId, update: Pick<RunningStep, 'held' | 'installed'>): void {
+function updateRunningStep(steps: Map<StepId, StepState>, id: StepId, update: Pick<RunningStep, 'held' | 'installed' | 'wentDown'>): void {
   const stepState = steps.get(id);
   if (stepState?.status === 'in-flight') steps.set(id, { ...stepState, ...update });
 }

@@ -133,6 +133,8 @@ export type StepState =
       readonly held?: 'until-acting' | 'until-resumed' | undefined;
       /** The packages that an upgrade had installed when the run gave up on it. */
       readonly installed?: PackageSet;
+      /** True for a restart whose guest has gone down and not come back. */
+      readonly wentDown?: true;
     } & StepStateBase)
   | ({
       readonly status: 'done';

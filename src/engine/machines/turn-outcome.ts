@@ -77,7 +77,8 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
 export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
   const reason = toFailureReason(error, context);
   const failure = { code: error.code, reason };
-  if (hasRestartLeftMachineRunning(step, error, context)) await context.record({ type: 'step.abandoned', step: step.id, effect: 'none' });
+  const effect = judgeFailedRestart(step, error, context);
+  if (effect !== undefined) await context.record({ type: 'step.abandoned', step: step.id, effect });
   const undo = await runOrReturnSkipReason<MachineUndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
@@ -92,12 +93,13 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   await executeUndoSteps(step.node, context);
 }
 
-/** These codes say that the machine has not gone down, except for a guest that the run still records as stopped. */
-function hasRestartLeftMachineRunning(step: MachineStep, { code }: PauseError, context: RunContext): boolean {
+/** Tells from its code what a failed restart has done. The run records a guest as stopped from the request until it is seen running. */
+function judgeFailedRestart(step: MachineStep, { code }: PauseError, context: RunContext): 'none' | 'went-down' | undefined {
   const state = context.state();
-  if (!isRestartStep(step) || getStepStatus(step, state) !== 'in-flight') return false;
+  if (!isRestartStep(step) || getStepStatus(step, state) !== 'in-flight') return undefined;
   const mayBeDown = step.guest !== undefined && listVmidsAwaitingStart(state.temporaryChanges).includes(step.guest.vmid);
-  return !mayBeDown && (code === 'reboot.refused' || getPauseCodeProperties(code).gate === true);
+  if (mayBeDown) return code === 'reboot.deadline' ? 'went-down' : undefined;
+  return code === 'reboot.refused' || getPauseCodeProperties(code).gate === true ? 'none' : undefined;
 }
 
 /** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */

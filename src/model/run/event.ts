@@ -273,8 +273,11 @@ export type RunEvent =
       readonly handedOver?: string;
     };
 
-/** What an unfinished step has done. `installed` is the part of its packages that an upgrade has installed. */
-export type PartialStepResult = { readonly effect: 'none' } | { readonly effect: 'partial'; readonly installed: PackageSet };
+/** What an unfinished step has done. An upgrade may have `installed` a part of its packages, and a restart may have taken its guest down. */
+export type PartialStepResult =
+  | { readonly effect: 'none' }
+  | { readonly effect: 'went-down' }
+  | { readonly effect: 'partial'; readonly installed: PackageSet };
 
 /** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
 export interface UnfinishedMachine {

@@ -87,6 +87,25 @@ export function listStepOutages(run: RunState): readonly (Outage & { readonly ho
   ];
 }
 
+export interface UnconfirmedStop {
+  readonly vmid: number;
+  readonly title: string;
+  readonly how: 'shutdown' | 'restart';
+  readonly atMs: number;
+}
+
+/** Lists the guests that an unfinished step has asked to stop. Such a request cannot be withdrawn, and may take effect unobserved. */
+export function listUnconfirmedStops({ steps, droppedSteps }: RunState): readonly UnconfirmedStop[] {
+  return [...droppedSteps, ...steps.values()].flatMap((known): readonly UnconfirmedStop[] => {
+    const { step } = known;
+    if (known.status !== 'in-flight' || known.held !== undefined || !isMachineStep(step)) return [];
+    const [kind, atMs] = [getStepKindWithoutStage(step.kind), known.startedAtMs];
+    if (kind === 'shut-guests') return (step.dependants ?? []).map(({ vmid, title }) => ({ vmid, title, how: 'shutdown', atMs }));
+    if (step.guest === undefined || (kind !== 'restart' && kind !== 'shut-down')) return [];
+    return [{ vmid: step.guest.vmid, title: step.node, how: kind === 'restart' ? kind : 'shutdown', atMs }];
+  });
+}
+
 /** Lists the outages of guests that proxroll shut down or migrated with a restart. */
 function listRequestedOutages(state: TimedRun): readonly Outage[] {
   return state.guests.flatMap(({ vmid, title, how, end, down, startedAtMs, endedAtMs = startedAtMs }): readonly Outage[] => {
@@ -174,8 +193,8 @@ function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
 }
 
 /**
- * Lists the outages of guests whose restart did not finish, and that then had to be started or rolled back. Without either, nothing shows
- * that the guest went down.
+ * Lists the outages of guests whose restart did not finish, and that did not come back, or had to be started or rolled back. Otherwise
+ * nothing shows that the guest went down.
  */
 function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
   return [...state.droppedSteps, ...state.steps.values()].flatMap((known): readonly Outage[] => {
@@ -191,7 +210,8 @@ function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
     const fromMs = known.firstAtMs ?? known.startedAtMs;
     const following = state.guests.find((move) => move.vmid === vmid && isAtOrAfter(state.timeline, move.startedAtMs, fromMs));
     const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
-    const toMs = rollback?.span[1] ?? (following?.how === 'start' ? findRecoveryTimeMs(vmid, following.startedAtMs, state) : undefined);
+    const downAtMs = following?.how === 'start' ? following.startedAtMs : known.wentDown && fromMs;
+    const toMs = rollback?.span[1] ?? (downAtMs === undefined ? undefined : findRecoveryTimeMs(vmid, downAtMs, state));
     return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs] }];
   });
 }

@@ -4,9 +4,15 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry, GuestOperation } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
+import { listMovesOfGuest, type RunState } from '../../engine/journal/run-state.ts';
 import { formatTimeOfDay } from '../terminal/time-format.ts';
-import { getTimeSpanUnionDurationMs, computeGuestDowntimes, listStepOutages } from './guest-downtime.ts';
+import {
+  getTimeSpanUnionDurationMs,
+  computeGuestDowntimes,
+  listStepOutages,
+  listUnconfirmedStops,
+  type UnconfirmedStop,
+} from './guest-downtime.ts';
 
 export interface GuestHistoryEntry {
   /**
@@ -42,6 +48,8 @@ export interface GuestHistory {
   readonly on?: string;
   /** An upper bound for the downtime that the run caused. */
   readonly interruptedMs: number;
+  /** True if no downtime was seen, but the guest was asked to stop and may have done so unobserved. */
+  readonly mayHaveStopped?: true;
 }
 
 /** Returns the histories ordered by VMID. Guests that the run did not affect are omitted. */
@@ -110,6 +118,7 @@ function buildGuestHistory(events: readonly GuestEvent[], state: RunState, inter
       operations,
       ...omitUndefined({ on: observed === undefined ? on : observed.on }),
       interruptedMs,
+      ...(interruptedMs === 0 && hasOpenStopRequest(vmid, state) ? { mayHaveStopped: true } : {}),
     },
   ];
 }
@@ -141,12 +150,36 @@ function listStepEvents(state: RunState, entries: readonly JournalEntry[]): read
   const stops = entries.flatMap(({ at, event }) =>
     event.type === 'change.made' && event.change.kind === 'guest-stopped' ? [{ at, ...event.change }] : [],
   );
-  return listStepOutages(state).flatMap(({ vmid, title, how, span: [startedAtMs, endedAtMs] }) => {
+  const toEvents = (
+    { vmid, title, how }: Omit<UnconfirmedStop, 'atMs'>,
+    entry: Pick<GuestHistoryEntry, 'startedAtMs' | 'tookMs' | 'end' | 'detail'>,
+  ): readonly GuestEvent[] => {
     const own = stops.filter((stop) => stop.vmid === vmid);
-    const on = (own.find(({ at }) => at >= startedAtMs) ?? own.at(-1))?.home;
-    const took = how === 'restart' ? { tookMs: endedAtMs - startedAtMs } : {};
-    return on === undefined ? [] : [{ vmid, title, leg: { how, from: on, to: on, startedAtMs, ...took, end: 'arrived' }, on }];
-  });
+    const on = (own.find(({ at }) => at >= entry.startedAtMs) ?? own.at(-1))?.home;
+    return on === undefined ? [] : [{ vmid, title, leg: { how, from: on, to: on, ...entry }, on }];
+  };
+  const outages = listStepOutages(state);
+  const unconfirmed = listUnconfirmedStops(state).filter(({ vmid, how }) => !outages.some((one) => one.vmid === vmid && one.how === how));
+  const openEnd =
+    state.phase === 'running' ? ({ end: 'under-way' } as const) : ({ end: 'stayed', detail: 'it was not seen to stop' } as const);
+  return [
+    ...outages.flatMap((outage) => {
+      const [startedAtMs, endedAtMs] = outage.span;
+      return toEvents(outage, { startedAtMs, ...(outage.how === 'restart' ? { tookMs: endedAtMs - startedAtMs } : {}), end: 'arrived' });
+    }),
+    ...unconfirmed.flatMap((stop) => toEvents(stop, { startedAtMs: stop.atMs, ...openEnd })),
+  ];
+}
+
+/** Returns true if the guest was asked to stop, and the run has not seen how that ended. */
+function hasOpenStopRequest(vmid: number, state: RunState): boolean {
+  const stoppingOperations: readonly GuestOperation[] = ['shutdown', 'halt', 'restart-migration'];
+  return (
+    listUnconfirmedStops(state).some((stop) => stop.vmid === vmid) ||
+    listMovesOfGuest(state, vmid).some(
+      ({ how, end, mayStop }) => mayStop === true || (end === 'under-way' && stoppingOperations.includes(how)),
+    )
+  );
 }
 
 /** Lists the guests that go down with their node, and those that run again without a start of their own. */
@@ -273,7 +306,7 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
     case 'start':
       return `${when} started on ${historyEntry.to ?? historyEntry.from}${took}${stayed}`;
     case 'restart':
-      return `${when} restarted on ${historyEntry.from}${took}`;
+      return `${when} restarted on ${historyEntry.from}${took}${stayed}`;
     case 'with-its-node':
       return `${when} went down with ${historyEntry.from}`;
     case 'up-again':
@@ -297,11 +330,13 @@ export function formatGuestLocation({ home, on, operations }: GuestHistory): str
 
 function describeActiveEntry({ how, from, to = from }: GuestHistoryEntry): string {
   if (how === 'shutdown' || how === 'halt') return `shutting down on ${from}`;
+  if (how === 'restart') return `restarting on ${from}`;
   return how === 'start' ? `starting on ${to}` : `migrating from ${from} to ${to}`;
 }
 
 /** Describes the guest's downtime, or returns `undefined` if it kept running. */
 export function formatGuestInterruption(guest: GuestHistory): string | undefined {
   if (guest.interruptedMs > 0) return `at most ${formatDuration(guest.interruptedMs)}`;
-  return wasGuestInterrupted(guest) ? 'while the HA manager restarted it' : undefined;
+  if (wasGuestInterrupted(guest)) return 'while the HA manager restarted it';
+  return guest.mayHaveStopped === true ? 'possibly' : undefined;
 }
