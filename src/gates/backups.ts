@@ -3,7 +3,7 @@ import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { formatDuration } from '../model/text/format.ts';
 import type { BackupAttempt, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
-import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
+import { formatUnlockCommand, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
 
@@ -68,16 +68,22 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
 export function formatBackupAdvice(
   verdict: Exclude<BackupVerdict['kind'], 'ok'>,
   guests: readonly GuestFacts[],
-  { storages }: Pick<ClusterState, 'storages'>,
+  { storages, tasks }: Pick<ClusterState, 'storages' | 'tasks'>,
 ): string {
-  if (verdict === 'running') return 'wait until the backup has finished';
+  const isBackingUp = ({ node }: GuestFacts): boolean =>
+    !tasks.known || tasks.value.some((task) => task.type === 'vzdump' && task.node === node);
+  if (verdict === 'running' && guests.some(isBackingUp)) return 'wait until the backup has finished';
   const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
     const storage = chooseBackupStorage(node, valueOrDefault(storages, []));
     const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
     const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${storage ?? 'STORAGE'}`;
     return storage === undefined ? `${command}, after giving ${node} a storage for backups` : command;
   });
-  return `${verdict === 'unknown' ? 'make that storage available, or make a new backup ' : ''}${commands.join('; ')}`;
+  if (verdict === 'missing') return commands.join('; ');
+  if (verdict === 'unknown') return `make that storage available, or make a new backup ${commands.join('; ')}`;
+  // An interrupted backup has left its lock, so waiting would never end.
+  const unlock = guests.map((guest) => `on ${guest.node}: ${formatUnlockCommand(guest)}`);
+  return `make sure that no backup is running, then ${[...unlock, ...commands].join('; ')}`;
 }
 
 /** The storage `local` comes last, because it is on the node's root file system, which a backup can fill. It is vzdump's default. */

@@ -35,7 +35,12 @@ export function assessPoolSpace(pools: readonly PoolFacts[], reserveBytes: numbe
 
 function assessPool({ node, storage, usage }: PoolFacts, neededBytes: number): PoolVerdict {
   const subject = `storage ${storage} on ${node}`;
-  if (!usage.known) return { kind: 'unknown', why: `cannot tell how full ${subject} is: ${usage.why}`, remedy: `on ${node}: pvesm status` };
+  if (!usage.known)
+    return {
+      kind: 'unknown',
+      why: `cannot tell how full ${subject} is: ${usage.why}`,
+      remedy: `on ${node}: pvesm status; make storage ${storage} available on ${node}`,
+    };
   const { freeBytes, thinPool } = usage.value;
   if (freeBytes < neededBytes)
     return {

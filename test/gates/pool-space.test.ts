@@ -26,7 +26,11 @@ const cases: readonly (readonly [title: string, pools: readonly PoolFacts[], exp
   [
     'an unread pool',
     [plain(9 * gib), unread],
-    { kind: 'unknown', why: 'cannot tell how full storage tank on pve2 is: lvs failed', remedy: 'on pve2: pvesm status' },
+    {
+      kind: 'unknown',
+      why: 'cannot tell how full storage tank on pve2 is: lvs failed',
+      remedy: 'on pve2: pvesm status; make storage tank available on pve2',
+    },
   ],
   ['metadata just below the limit', [thin(89.99)], enough],
   [

@@ -2,7 +2,7 @@
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { excludeOtherMachinesAddresses, getGuestCleanUpMode, getMaxBackupAgeMs } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
-import { createBackupChecker } from '../../gates/backups.ts';
+import { createBackupChecker, formatBackupAdvice } from '../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
 import { listNodesRoutedToQdevice } from '../../gates/routers.ts';
@@ -184,7 +184,7 @@ export function skipGuestsWithoutBackup(
       verdict.kind === 'unknown'
         ? `cannot tell whether the guest has a recent backup: ${verdict.why}`
         : `the guest has no backup from the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
-    return [{ subject, why, remedy: `on ${guest.node}: vzdump ${guest.vmid}` }];
+    return [{ subject, why, remedy: formatBackupAdvice(verdict.kind, [guest], cluster) }];
   });
   return {
     machines: machines.filter(({ title }) => withoutBackup.every(({ subject }) => subject !== title)),

@@ -1,20 +1,22 @@
-/** Suggests how to give proxroll access to a guest in which it cannot run commands. */
+/** Suggests how to give proxroll access to a guest or another machine in which it cannot run commands. */
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import type { ShellError, Host } from '../../ports/shell.ts';
 
 export function suggestGuestAccessFix(
   guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
-  { message, isSudoRefusal }: Pick<ShellError, 'message'> & Partial<Pick<ShellError, 'isSudoRefusal'>>,
+  { message, isSudoRefusal, kind }: Pick<ShellError, 'message'> & Partial<Pick<ShellError, 'isSudoRefusal' | 'kind'>>,
 ): string | undefined {
   if (isSudoRefusal === true) return 'on that machine, add a sudo rule that lets the SSH user run every command without a password';
-  if (guest === undefined) return undefined;
+  // The error for a refused host key or login has its own advice.
+  if (kind === 'host-key' || kind === 'login') return undefined;
+  if (guest === undefined) return 'start the machine if it is off; otherwise check its address in the configuration';
   const { vmid, node } = guest;
   if (/No QEMU guest agent configured/.test(message))
     return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
   if (/guest agent is not running/.test(message)) return 'in the VM: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
   // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
   if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; enabling guest-exec is not enough if SELinux is enforcing`;
-  return undefined;
+  return 'make sure that commands can be run in the guest';
 }
 
 export const noSystemdFix = 'if this is an application container, recreate it from a newer image; otherwise patch it manually';

@@ -57,13 +57,8 @@ import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import {
-  getEffectiveMachineConfig,
-  getMachineConnectionTarget,
-  applianceProductsByMachineKind,
-  type MachineToPatch,
-  type ApplianceProduct,
-} from './machine.ts';
+import { getEffectiveMachineConfig, getMachineConnectionTarget, type MachineToPatch } from './machine.ts';
+import { findApplianceMismatch } from './appliance-mismatch.ts';
 import type { MachineNetworkIdentity } from './dependents.ts';
 import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
@@ -208,8 +203,8 @@ async function inspectReachableMachine(
   const results = await queryMachine(host, rejections, { ports, config });
   if (!results.system.known) return skipMachine(`cannot identify the operating system: ${stripHostPrefix(results.system.why, host)}`);
   const system = results.system.value;
-  const { guest, product } = machine;
-  const mismatch = findApplianceMismatch(product, detectVendorApplianceName(system, valueOrDefault(results.marks, [])));
+  const { guest } = machine;
+  const mismatch = findApplianceMismatch(machine, detectVendorApplianceName(system, valueOrDefault(results.marks, [])), config);
   if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
   const nonApt = nonAptDistributions.find((candidate) => system.family.includes(candidate.family));
   if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
@@ -332,19 +327,6 @@ function findSkipReason(
 function describeRunningInstall(audit: string): string {
   const names = listPackagesInDpkgAudit(audit);
   return `another process is installing packages${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
-}
-
-/** Returns a reason to skip the machine if the detected product, such as OpenMediaVault, differs from the product in the configuration. */
-function findApplianceMismatch(wanted: ApplianceProduct | undefined, detected: string | undefined): SkipReason | undefined {
-  if (wanted?.name === detected) return undefined;
-  if (wanted !== undefined)
-    return {
-      why: `the machine was detected as ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
-      remedy: 'correct the kind setting for this machine in the machines section of the configuration',
-    };
-  const [kind] = Object.entries(applianceProductsByMachineKind).find(([, product]) => product.name === detected) ?? [];
-  const remedy = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
-  return { why: `it runs ${detected ?? ''}, which needs its own update procedure`, remedy };
 }
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {

@@ -1,5 +1,7 @@
 /** Keeps a guest out of the plan if it needs a snapshot that Proxmox VE cannot take. Its failure would keep other guests from starting. */
 import { tryQuery } from '../../../clients/core/query.ts';
+import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
+import type { Config } from '../../../config/schema.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -25,13 +27,19 @@ export async function findSnapshotObstacle(
   if (doubtful.length === 0 || host === undefined) return undefined;
   if (valueOrDefault(await tryQuery({ shell, host }, snapshotSupportQuery(guest.node, guest)), true)) return undefined;
   const hostPaths = doubtful.filter(({ storage }) => storage === undefined).map(({ key }) => key);
-  const withoutSnapshot = 'set snapshot: false for this guest';
+  const withoutSnapshot = suggestNoSnapshot(guest, config);
   return hostPaths.length > 0
     ? { why: `Proxmox VE cannot take its snapshot, because of the host path in ${formatShortList(hostPaths)}`, remedy: withoutSnapshot }
     : {
         why: `Proxmox VE cannot take its snapshot on storage ${formatShortList([...new Set(doubtful.flatMap(({ storage }) => storage ?? []))])}`,
         remedy: `move its disks to a storage that supports snapshots, or ${withoutSnapshot}`,
       };
+}
+
+/** A guest that takes `snapshot` from a broader selector needs an entry of its own, and that must have its name. */
+function suggestNoSnapshot({ vmid, name }: GuestFacts, config: Config): string {
+  const hasSettings = typeof config.guests.patch[vmid] === 'object' || findMachineConfigByVmid(config, vmid) !== undefined;
+  return `set snapshot: false for this guest${hasSettings ? '' : `, with guests.patch.${vmid}: { name: ${name}, snapshot: false }`}`;
 }
 
 function listDoubtfulVolumes({ config, node }: GuestFacts, { storages }: ClusterState): readonly GuestVolume[] {

@@ -8,7 +8,7 @@ import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, ty
 
 interface GuestWithoutBackup {
   readonly guest: GuestFacts;
-  readonly kind: BackupVerdict['kind'];
+  readonly kind: Exclude<BackupVerdict['kind'], 'ok'>;
   readonly why: string;
 }
 
@@ -45,23 +45,25 @@ function checkNodeBackups(
   const { cluster, config } = context;
   const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'planned';
   const severity = isPatched ? 'blocker' : 'warning';
-  const unknown = filterByKind('unknown', withoutBackup);
+  const advise = (kind: GuestWithoutBackup['kind']): string => formatAdvice(kind, filterByKind(kind, withoutBackup), context);
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
     ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
-      return { ...finding, advice: formatBackupAdvice('running', [], cluster), passes: true };
+      return { ...finding, advice: advise('running'), passes: true };
     }),
-    ...describeUnknownBackups(unknown, node, isPatched).map((finding) => {
-      return {
-        ...finding,
-        advice: formatBackupAdvice(
-          'unknown',
-          unknown.map(({ guest }) => guest),
-          cluster,
-        ),
-      };
+    ...describeUnknownBackups(filterByKind('unknown', withoutBackup), node, isPatched).map((finding) => {
+      return { ...finding, advice: advise('unknown') };
     }),
   ];
+}
+
+function formatAdvice(
+  kind: GuestWithoutBackup['kind'],
+  entries: readonly GuestWithoutBackup[],
+  { cluster }: Pick<PreflightContext, 'cluster'>,
+): string {
+  const guests = entries.map(({ guest }) => guest);
+  return formatBackupAdvice(kind, guests, cluster);
 }
 
 function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: PreflightContext): readonly FindingWithoutCheckName[] {
@@ -98,11 +100,7 @@ function describeMissingBackups(
       subject,
       headline: `${subjectPhrase} no backup from the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
       evidence: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
-      advice: formatBackupAdvice(
-        'missing',
-        withoutBackup.map(({ guest }) => guest),
-        cluster,
-      ),
+      advice: formatAdvice('missing', withoutBackup, { cluster }),
       ...(titles.length === 1 ? {} : { guests: titles }),
       ...(severity === 'blocker' ? { key: { kind: 'backup', names: withoutBackup.map(({ guest }) => `${guest.vmid}`) } } : {}),
     },

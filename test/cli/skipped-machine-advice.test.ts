@@ -1,0 +1,49 @@
+/** Tests what `proxroll why-not` advises for a guest or another machine that is not patched. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestSpec, WorldSpec } from '../../sim/world/spec.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const pending = [{ name: 'tzdata', from: '1', to: '2' }];
+const wiki: GuestSpec = { kind: 'lxc', name: 'wiki', on: 'pve2', inside: { pending } };
+const requiresBackups = 'backups: { newest: 2d }\nguests: { patch: { 120: wiki } }';
+
+async function findRemedy(subject: string, world: Partial<WorldSpec>, config: string): Promise<string | undefined> {
+  const program = await SimulatedProgram.make({ world: { nodes: { pve1: {}, pve2: {}, pve3: {} }, ...world }, ownNode: 'pve1', config });
+  const { reasons } = JSON.parse((await program.calls(['why-not', '--json'])).out) as { reasons: { subject: string; remedy: string }[] };
+  return reasons.filter((reason) => reason.subject === subject).at(-1)?.remedy;
+}
+
+test('the command for a missing backup names a storage that is not on the root disk', async () => {
+  const guests = { 120: { ...wiki, backup: { deleted: true } } };
+  assert.equal(await findRemedy('ct 120 (wiki)', { guests }, requiresBackups), 'on pve2: vzdump 120 --storage shared');
+  const storages = { shared: { type: 'nfs', content: 'rootdir' }, 'usb-disk': { type: 'dir', content: 'backup' } };
+  assert.equal(await findRemedy('ct 120 (wiki)', { guests, storages }, requiresBackups), 'on pve2: vzdump 120 --storage usb-disk');
+});
+
+test('does not advise waiting for a backup of which only the lock is left', async () => {
+  assert.equal(
+    await findRemedy('ct 120 (wiki)', { guests: { 120: { ...wiki, backup: 'none', lock: 'backup' } } }, requiresBackups),
+    'make sure that no backup is running, then on pve2: pct unlock 120; on pve2: vzdump 120 --storage shared',
+  );
+});
+
+test('a guest that takes snapshot from a broader selector gets the whole entry that turns it off', async () => {
+  const guests = { 120: { ...wiki, config: { mp0: '/srv,mp=/srv' } } };
+  assert.equal(
+    await findRemedy('ct 120 (wiki)', { guests }, 'guests: { patch: { all: { snapshot: true } } }'),
+    'set snapshot: false for this guest, with guests.patch.120: { name: wiki, snapshot: false }',
+  );
+});
+
+for (const [file, procedure] of [
+  ['/usr/bin/pveversion', 'install proxroll on that host, where it also looks after the guests'],
+  ['/usr/bin/pmgconfig', 'upgrade it by hand (on the machine: apt-get update; apt-get dist-upgrade)'],
+] as const)
+  test(`says how a machine with ${file} gets its updates`, async () => {
+    const machines = { '192.0.2.5': { name: 'annex', pending, files: { [file]: '' } } };
+    assert.equal(
+      await findRemedy('annex', { machines }, 'machines: { annex: { kind: linux, host: 192.0.2.5 } }'),
+      `${procedure}, and remove machines.annex from the configuration`,
+    );
+  });
