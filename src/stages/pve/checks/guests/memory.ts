@@ -139,7 +139,10 @@ function describeMemoryShortage(
     evidence:
       `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; cannot place ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
       `${smallestShortage === undefined ? '' : `: ${smallestShortage.node} needs ${formatBytes(smallestShortage.bytes)} more`}`,
-    advice: 'stop or shrink guests',
+    advice: `stop or shrink ${formatTruncatedList(
+      lackingMemory.slice(0, maxListed).map(({ guest }) => formatGuestTitle(guest)),
+      lackingMemory.length,
+    )}`,
   };
 }
 

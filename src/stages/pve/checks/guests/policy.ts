@@ -13,6 +13,8 @@ import {
   isHaManagedGuest,
   resolveGuestPolicy,
 } from '../../../../model/guests/evacuation-method.ts';
+import { guestToMachineIdentity, listStoragesProvidedByMachine, providesQuorumVote } from '../../../../gates/dependencies.ts';
+import { isClusterRouter } from '../../../../gates/routers.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
@@ -50,11 +52,11 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
         );
       const policy = getGuestPolicy(guest, config);
       if (policy === 'block' && !keepsGuestsInPlace(node.name, context))
-        return toFinding(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
-          { how: 'stop it' },
-          ...suggestWorkingPolicies(guest, context).slice(0, 1),
-          ...suggestHoldingBackReboots([guest], context),
-        ]);
+        return toFinding(
+          `keeps ${node.name} from rebooting`,
+          `its policy is block${formatPolicySource(guest, config)}`,
+          suggestUnblocking(guest, context),
+        );
       if (policy === 'leave' && isHaManagedGuest(guest, cluster))
         return toFinding(
           `on ${node.name} is an HA resource, so the HA manager would move it despite its policy`,
@@ -65,6 +67,18 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
     }),
   );
 };
+
+/** Stopping a guest that provides a vote, a route or a storage to the cluster would only cause the next refusal. */
+function suggestUnblocking(guest: GuestFacts, context: PreflightContext): readonly SuggestedFix[] {
+  const { cluster } = context;
+  const identity = guestToMachineIdentity(guest);
+  const isNeeded =
+    providesQuorumVote(identity, cluster) ||
+    isClusterRouter(guest.vmid, cluster) ||
+    listStoragesProvidedByMachine(identity, cluster).length > 0;
+  const settings = [...suggestWorkingPolicies(guest, context).slice(0, 1), ...suggestHoldingBackReboots([guest], context)];
+  return isNeeded && settings.length > 0 ? settings : [{ how: 'stop it' }, ...settings];
+}
 
 /** The policies are ordered from least to most disruptive. */
 function suggestWorkingPolicies(guest: GuestFacts, context: PreflightContext): readonly SuggestedFix[] {

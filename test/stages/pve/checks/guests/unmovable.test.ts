@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../../../../../src/model/guests/guest.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
 import { gib } from '../../../../../src/model/text/format.ts';
-import { clusterState, config, guest, volume } from '../../../../builders.ts';
+import { cluster, clusterState, config, guest, quorum, volume } from '../../../../builders.ts';
 import { buildThreeNodes, runCheck, type CheckInput } from '../check-table.ts';
 
 const localDisk = volume('scsi0', 'local-lvm', { bytes: 8 * gib });
@@ -88,4 +88,22 @@ test('suggests deleting snapshots last, and only if the guest can then move', ()
   assert.deepEqual(listFixes([vm(101, facts)], more), [shutdown, 'delete the snapshots']);
   assert.doesNotMatch(listFixes([vm(101, { ...facts, pinnedBy: ['serial0'] })], more).join(), /snapshots/);
   assert.deepEqual(listFixes([{ ...vm(101, facts), memoryBytes: knownValue(900 * gib) }], more), [shutdown]);
+});
+
+test('deletes the snapshots of one guest before it moves the disks of a group', () => {
+  const fixes = listFixes([vm(101, { volumes: [localDisk] }), vm(102, { volumes: [localDisk], snapshots: ['before'] })]);
+  assert.equal(fixes.at(-1), 'for vm 102, delete the snapshots, and move the disks to shared storage');
+});
+
+test('does not suggest stopping the guest that runs the quorum device', () => {
+  const nodes = buildThreeNodes();
+  const membership = cluster(quorum(nodes, { kind: 'configured', votes: 2, trusted: true, evidence: '', guest: 101 }));
+  const findings = runCheck('guest-policy', {
+    cluster: clusterState({ nodes, membership, guests: [guest(101), guest(102)] }),
+    config: config({ guests: { policy: { all: 'block' } } }),
+  });
+  assert.deepEqual(
+    findings.map(({ fixes }) => fixes?.[0]?.how),
+    ['let proxroll migrate it', 'stop it'],
+  );
 });

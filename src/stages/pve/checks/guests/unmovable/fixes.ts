@@ -6,6 +6,7 @@ import { getGuestPolicy, type GuestPolicy } from '../../../../../model/guests/ev
 import { formatGuestTitle, type GuestFacts } from '../../../../../model/guests/guest.ts';
 import { maxSuggestedFixes, type SuggestedFix } from '../../../../../model/run/finding.ts';
 import { formatList } from '../../../../../model/text/format.ts';
+import { listForbiddenHaTargets } from '../../../placement/forbidden-ha-targets.ts';
 import { canEvacuateWithPolicy } from '../../../placement/policy-feasibility.ts';
 import { placeGuests, type GuestPlacementResult } from '../../../placement/targets.ts';
 import type { PreflightContext } from '../../check-context.ts';
@@ -97,7 +98,10 @@ function applyChanges(facts: MigrationFacts, changes: readonly ManualChange[]): 
 }
 
 function canMigrate({ guest, cluster, config }: MigrationFacts): boolean {
-  return canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config);
+  return (
+    canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config) &&
+    listForbiddenHaTargets(guest, cluster, config).length === 0
+  );
 }
 
 /** Returns whether the changed guests fit into the memory and the storages of the other nodes, beside the guests that fit there now. */
@@ -121,7 +125,10 @@ function listPlacedGuests({ placed }: GuestPlacementResult, { cluster: { guests 
 
 /** Describes each different action once. One that only some of the guests need names them, unless its commands do. */
 function describeActions(needed: readonly GuestChanges[]): readonly string[] {
-  const all = needed.flatMap(({ guest, changes }) => changes.map((change) => ({ guest, ...change })));
+  // Snapshots must be gone before any disk is moved, also if another guest is the first to need the move.
+  const all = needed
+    .flatMap(({ guest, changes }) => changes.map((change) => ({ guest, ...change })))
+    .sort((a, b) => Number(b.cost === 'destructive') - Number(a.cost === 'destructive'));
   return [...new Set(all.map(({ action }) => action))].map((action) => {
     const same = all.filter((change) => change.action === action);
     const commands = [...new Set(same.flatMap((change) => change.commands ?? []))];
