@@ -1,4 +1,5 @@
 /** Each property compares two things that must agree, so it needs no expected value. */
+import { checkAdviceWorks } from './advice-works/property.ts';
 import type { TestCluster } from './clusters.ts';
 import { checkPlanCoversRun } from './plan-covers-run/property.ts';
 
@@ -6,5 +7,6 @@ import { checkPlanCoversRun } from './plan-covers-run/property.ts';
 export type AgreementProperty = (cluster: TestCluster, seed: number) => Promise<readonly string[]>;
 
 export const properties: Readonly<Record<string, AgreementProperty>> = {
+  'advice-works': checkAdviceWorks,
   'plan-covers-run': checkPlanCoversRun,
 };
