@@ -104,14 +104,24 @@ for (const [what, storages, advice] of [
     'on pve1: vzdump 101 --storage STORAGE, after giving pve1 a storage for backups',
   ],
 ] as const)
-  test(`advises a backup to ${what}`, () => assert.equal(formatBackupAdvice('missing', [guest(101)], { storages }), advice));
+  test(`advises a backup to ${what}`, () =>
+    assert.equal(formatBackupAdvice('missing', [guest(101)], { storages, tasks: knownValue([]) }), advice));
 
 test('advises one command for each node, and only to wait if a backup is running', () => {
   const guests = [guest(101), guest(102, { node: 'pve2' }), guest(103)];
-  const cluster = { storages: knownValue([nfs, { ...nfs, node: 'pve2' }]) };
+  const task = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: 0 };
+  const cluster = { storages: knownValue([nfs, { ...nfs, node: 'pve2' }]), tasks: knownValue([task]) };
   assert.equal(
     formatBackupAdvice('unknown', guests, cluster),
     'make that storage available, or make a new backup on pve1: vzdump 101 103 --storage nfs; on pve2: vzdump 102 --storage nfs',
   );
   assert.equal(formatBackupAdvice('running', guests, cluster), 'wait until the backup has finished');
+  assert.equal(
+    formatBackupAdvice('running', guests, { ...cluster, tasks: unknownValue('no answer') }),
+    'wait until the backup has finished',
+  );
+  assert.equal(
+    formatBackupAdvice('running', [guest(101)], { ...cluster, tasks: knownValue([task, { ...task, node: 'pve1', type: 'qmstart' }]) }),
+    'make sure that no backup is running, then on pve1: qm unlock 101; on pve1: vzdump 101 --storage nfs',
+  );
 });
