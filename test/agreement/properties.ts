@@ -1,6 +1,7 @@
 /** Each property compares two things that must agree, so it needs no expected value. */
 import { checkAdviceWorks } from './advice-works/property.ts';
 import type { TestCluster } from './clusters.ts';
+import { checkEquivalentSettings } from './equivalent-settings/index.ts';
 import { checkPlanCoversRun } from './plan-covers-run/property.ts';
 
 /** Returns one line for each violation. The seed decides the property's own random choices. */
@@ -8,5 +9,6 @@ export type AgreementProperty = (cluster: TestCluster, seed: number) => Promise<
 
 export const properties: Readonly<Record<string, AgreementProperty>> = {
   'advice-works': checkAdviceWorks,
+  'equivalent-settings': checkEquivalentSettings,
   'plan-covers-run': checkPlanCoversRun,
 };
