@@ -36,7 +36,8 @@ function reportUnknownRejections({ why, isDamaged }: Extract<RejectionList, { kn
 function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): PreflightCheckFindings {
   const { node, facts } = host;
   if (!facts.pending.known) return buildReadFailureFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
-  return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
+  const set = facts.pending.value;
+  return [...checkRemovals(host, set, allowed), ...checkReleaseUpgrades(host, set), ...checkDowngrades(node, set)];
 }
 
 /**
@@ -76,9 +77,7 @@ function listNewestVersions({ changes, withheld = [] }: PackageSet): readonly Pa
   return changes.map((change) => withheld.find(({ name }) => name === change.name) ?? change);
 }
 
-function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[]): readonly FindingWithoutCheckName[] {
-  if (!facts.pending.known || facts.pending.value.removals.length === 0) return [];
-  const set = facts.pending.value;
+function checkRemovals({ node, facts }: ReachableNode, set: PackageSet, allowed: readonly string[]): readonly FindingWithoutCheckName[] {
   const running = facts.kernel.known ? facts.kernel.value.running : undefined;
   const forbidden = findForbiddenPackageRemovals(set, running);
   const surprising = findUnexpectedPackageRemovals(set, running, allowed);
@@ -113,8 +112,8 @@ function reportIfAny(names: readonly string[], finding: FindingWithoutCheckName)
 }
 
 /** Reports packages that apt would downgrade. This happens only if an older version is pinned. */
-function checkDowngrades({ node, facts }: ReachableNode): readonly FindingWithoutCheckName[] {
-  const older = facts.pending.known ? findPackageDowngrades(facts.pending.value) : [];
+function checkDowngrades(node: string, set: PackageSet): readonly FindingWithoutCheckName[] {
+  const older = findPackageDowngrades(set);
   return reportIfAny(
     older.map(({ name }) => name),
     {
@@ -127,10 +126,9 @@ function checkDowngrades({ node, facts }: ReachableNode): readonly FindingWithou
   );
 }
 
-function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingWithoutCheckName[] {
-  if (!facts.pending.known) return [];
+function checkReleaseUpgrades({ node, facts }: ReachableNode, set: PackageSet): readonly FindingWithoutCheckName[] {
   // Rejecting the package that carries the release number must not let the rest of that release in.
-  const { changes, withheld = [] } = facts.pending.value;
+  const { changes, withheld = [] } = set;
   const isGuided = facts.codename.known && facts.codename.value === oldRelease.codename;
   const getAdvice = (product: string) =>
     product === 'Ceph'
