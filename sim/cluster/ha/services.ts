@@ -318,8 +318,9 @@ export class SimHaServices {
     await new SimMigration(this.#world, { guest, from, to, withLocalDisks: true, force: true, out: () => undefined }).done;
   }
 
+  /** The fenced node itself is a candidate once it is back (next_state_recovery in PVE::HA::Manager). */
   #recover(service: SimHaService): void {
-    const target = chooseHaNode(service, this.#view);
+    const target = chooseHaNode(service, this.#view, { mayStay: true });
     if (target === undefined) return;
     service.guest.lock = undefined;
     service.guest.node = target;
@@ -350,7 +351,7 @@ export class SimHaServices {
     const { state, requested, work, guest, maintenanceNode } = service;
     if (requested === 'ignored') return false;
     if (state === 'error') return requested === 'disabled';
-    if (state === 'recovery') return chooseHaNode(service, this.#view) !== undefined;
+    if (state === 'recovery') return chooseHaNode(service, this.#view, { mayStay: true }) !== undefined;
     if (state === 'fence') return true;
     const here = this.#world.findNode(service.node);
     if (state === 'freeze') return here?.joined === true;
