@@ -4,6 +4,8 @@ export interface PrintedProblem {
   readonly kind: 'pause' | 'blocker' | 'error';
   /** The pause code or the name of the check. */
   readonly code: string;
+  /** The step at which the run has paused, if any. */
+  readonly step: string;
   readonly headline: string;
   readonly evidence: string;
   readonly advice: string;
@@ -11,7 +13,10 @@ export interface PrintedProblem {
 
 const detailsPattern = String.raw`(?:; seen: (?<evidence>.*?))?(?:; next: (?<advice>.*))?$`;
 const linePatterns: readonly (readonly [PrintedProblem['kind'], RegExp])[] = [
-  ['pause', new RegExp(String.raw`^run (?:paused|waits)(?: at .+?)? \[(?<code>[\w.-]+)\].*?: (?<headline>.*?)${detailsPattern}`, 's')],
+  [
+    'pause',
+    new RegExp(String.raw`^run (?:paused|waits)(?: at (?<step>.+?))? \[(?<code>[\w.-]+)\].*?: (?<headline>.*?)${detailsPattern}`, 's'),
+  ],
   ['blocker', new RegExp(String.raw`^blocker: (?<headline>.*?) \[(?<code>[^\]]+)\]${detailsPattern}`, 's')],
   ['error', /^ended with an error: (?<headline>.*)$/s],
 ];
@@ -21,8 +26,8 @@ export function parseProblemLine(line: string): PrintedProblem | undefined {
   for (const [kind, pattern] of linePatterns) {
     const groups = pattern.exec(line)?.groups;
     if (groups === undefined) continue;
-    const { code = '', headline = '', evidence = '', advice = '' } = groups;
-    return { kind, code, headline, evidence, advice };
+    const { code = '', step = '', headline = '', evidence = '', advice = '' } = groups;
+    return { kind, code, step, headline, evidence, advice };
   }
   return undefined;
 }

@@ -3,6 +3,7 @@ import type { Argv } from '../../src/ports/shell.ts';
 import type { SimHaService } from '../cluster/ha/state.ts';
 import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
+import { rejectionFaults } from '../faults/rejection.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { stopSimUnit } from '../hosts/transient-units.ts';
 import { applyPackageInstall } from '../packages/apt.ts';
@@ -58,6 +59,7 @@ const manualCommands: readonly (readonly [RegExp, ManualCommand])[] = [
     /^systemctl stop '([\w-]+)\*/,
     ([prefix = ''], node) => node.units.forEach((unit) => (unit.name.startsWith(prefix) ? stopSimUnit(node, unit) : undefined)),
   ],
+  [/^proxroll reject --lift (\S+)$/, ([name = ''], _, context) => injectFault(context, rejectionFaults.lifts(name))],
   [/^proxroll unhold (\S+)$/, ([name = ''], _, context) => injectFault(context, operatorFaults.releasesNode(name))],
 ];
 

@@ -113,6 +113,7 @@ export class SimOperator {
     // At a pause, a rollback is no step towards finishing the run. One that has been refused is given up.
     if (typeof decision === 'object' && decision.kind === 'rolls-back')
       return problem.kind === 'pause' || problem.code === 'rollback' ? 'declined' : 'last-resort';
+    if (!takesFirstAdvice && actions.some(relaxesSafety)) return 'declined';
     if (takesFirstAdvice || decision === undefined || decision === 'resume') return 'ordinary';
     if (decision === 'start-over') return startsOver && problem.code === 'plan.moved' ? 'preferred' : 'last-resort';
     if (decision.kind !== 'accepts') return resumesNow && problem.kind === 'pause' ? 'preferred' : 'declined';
@@ -120,6 +121,14 @@ export class SimOperator {
     // The start after the last acceptance was the timer's, which accepts nothing.
     return problem.kind === 'blocker' && decision.ids.every((id) => this.#lastAcceptedIds.includes(id)) ? 'declined' : 'ordinary';
   }
+}
+
+/** The invariants judge a run by its first configuration. They follow later edits of these settings, or do not read them. */
+const editableSettingPattern =
+  /^(?:guests\.(?:policy|patch)\.|nodes\.[^.]+\.receive_guests|on_repository_change|deadlines\.run|new_kernel|deactivate_)/;
+
+function relaxesSafety(action: AdviceAction): boolean {
+  return action.kind === 'set' && !editableSettingPattern.test(action.path.join('.'));
 }
 
 type Rank = 'preferred' | 'ordinary' | 'last-resort' | 'declined';

@@ -42,6 +42,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
     /^stop those guests/,
     ({ problem, context }) => stopGuests(problem.evidence.match(/its server is [^;]+; [^;]+/g)?.join() ?? '', context),
   ],
+  [/^shut those guests down/, ({ problem, context }) => stopGuests(problem.evidence.match(/storage for [^;]+/g)?.join() ?? '', context)],
   [/^shut .+ down from inside the guest/, shutDownFromInside],
   [/\bstart (?:it|them)(?: manually|$)/, ({ guests, context }) => guests.map((guest) => startGuest(guest, context))],
   [/^migrate .+ manually/, migrateByHand],
@@ -60,7 +61,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   // These only ask the operator to read something or to wait, or they state a fact.
   [/^(?:check|review|see|find out|investigate|wait|no action|if they are harmless|to see) |^wait:|^on \S+, check/, () => []],
   [
-    /^(?:the full log|proxroll\.timer will|a resumed run|any guests that|a guest keeps|after a power cycle|start a new run|it may )/,
+    /^(?:\S+ status (?:shows|lists)|the full log|proxroll\.timer will|a resumed run|any guests that|a guest keeps|after a power cycle|start a new run|it may )/,
     () => [],
   ],
 ];

@@ -17,8 +17,8 @@ export function listRecurringPauses(
   return [...new Set(recurring.map((attempt) => `the advice does not help: ${describeAttempt(attempt)}`))];
 }
 
-export function isSameProblem(a: PrintedProblem, b: PrintedProblem): boolean {
-  return a.headline === b.headline && a.evidence === b.evidence && a.advice === b.advice;
+function isSameProblem(a: PrintedProblem, b: PrintedProblem): boolean {
+  return a.step === b.step && a.headline === b.headline && a.evidence === b.evidence && a.advice === b.advice;
 }
 
 export function describeAttempt({ problem: { code, headline, evidence, advice }, failures }: AdviceAttempt): string {

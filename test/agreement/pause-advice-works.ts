@@ -108,7 +108,8 @@ function listViolations(attempts: readonly AdviceAttempt[], unanswered: readonly
     if (failures.length > 0) return [`the advice cannot be followed: ${describeAttempt(attempt)}`];
     // The same object means that proxroll has not run again, because its node is still down.
     if (next === undefined || (next === problem && index < attempts.length - 1)) return [];
-    if (next.kind === 'pause' && next.headline === problem.headline) return [`the advice does not help: ${describeAttempt(attempt)}`];
+    if (next.kind === 'pause' && next.step === problem.step && next.headline === problem.headline)
+      return [`the advice does not help: ${describeAttempt(attempt)}`];
     return next.kind === 'pause' && next === unanswered[0] ? [`the run still pauses in the end: ${next.headline}`] : [];
   });
   return violations.slice(0, 1);

@@ -8,6 +8,7 @@ test('reads a pause, a blocker and an error from their log lines', () => {
   assert.deepEqual(parseProblemLine('run paused at guests/ct 201 (wiki)/prove [asked]: a: b; c; seen: d; e; next: f; g'), {
     kind: 'pause',
     code: 'asked',
+    step: 'guests/ct 201 (wiki)/prove',
     headline: 'a: b; c',
     evidence: 'd; e',
     advice: 'f; g',
@@ -15,6 +16,7 @@ test('reads a pause, a blocker and an error from their log lines', () => {
   assert.deepEqual(parseProblemLine('blocker: no plan is approved [approval]; next: approve one'), {
     kind: 'blocker',
     code: 'approval',
+    step: '',
     headline: 'no plan is approved',
     evidence: '',
     advice: 'approve one',
@@ -48,10 +50,11 @@ test('edits a setting that the file has under its old name', () => {
 });
 
 test('blames the advice only for a pause that comes back unchanged after the faults have healed', () => {
-  const pause = (evidence = 'it is down') => ({ kind: 'pause', code: 'c', headline: 'h', evidence, advice: 'wait' }) as const;
+  const pause = (evidence = 'it is down') => ({ kind: 'pause', code: 'c', step: 's', headline: 'h', evidence, advice: 'wait' }) as const;
   const attempts = [10, 20].map((atMs) => ({ problem: pause(), atMs, followed: [], failures: [] }));
   assert.deepEqual(listRecurringPauses(attempts, [pause()], 5), ['the advice does not help: [c] h; seen: it is down; next: wait']);
   assert.deepEqual(listRecurringPauses(attempts, [pause()], 15), []);
   assert.deepEqual(listRecurringPauses(attempts, [pause('it is starting')], 5), []);
+  assert.deepEqual(listRecurringPauses(attempts, [{ ...pause(), step: 'of the next node' }], 5), []);
   assert.deepEqual(listRecurringPauses(attempts, [], 5), []);
 });
