@@ -113,7 +113,8 @@ export class SimOperator {
     // At a pause, a rollback is no step towards finishing the run. One that has been refused is given up.
     if (typeof decision === 'object' && decision.kind === 'rolls-back')
       return problem.kind === 'pause' || problem.code === 'rollback' ? 'declined' : 'last-resort';
-    if (!takesFirstAdvice && actions.some(relaxesSafety)) return 'declined';
+    // A trial boot that cannot be set up leaves no way forward but `new_kernel: boot`.
+    if (!takesFirstAdvice && problem.code !== 'trial.failed' && actions.some(relaxesSafety)) return 'declined';
     if (takesFirstAdvice || decision === undefined || decision === 'resume') return 'ordinary';
     if (decision === 'start-over') return startsOver && problem.code === 'plan.moved' ? 'preferred' : 'last-resort';
     if (decision.kind !== 'accepts') return resumesNow && problem.kind === 'pause' ? 'preferred' : 'declined';
@@ -125,7 +126,7 @@ export class SimOperator {
 
 /** The invariants judge a run by its first configuration. They follow later edits of these settings, or do not read them. */
 const editableSettingPattern =
-  /^(?:guests\.(?:policy|patch)\.|nodes\.[^.]+\.receive_guests|on_repository_change|deadlines\.run|new_kernel|deactivate_)/;
+  /^(?:guests\.(?:policy|patch)\.|nodes\.[^.]+\.receive_guests|on_repository_change|deadlines\.run|deactivate_)/;
 
 function relaxesSafety(action: AdviceAction): boolean {
   return action.kind === 'set' && !editableSettingPattern.test(action.path.join('.'));
