@@ -12,6 +12,7 @@ import { createWindowWait } from '../sim/scenario/window-wait.ts';
 import { listCancellationProblems } from './cancelled-runs.ts';
 import { type Fault, type FaultContext, injectFault } from '../sim/faults/fault.ts';
 import { nodeFaults } from '../sim/faults/node.ts';
+import type { PrintedProblem } from '../sim/operator/advice.ts';
 import { SimOperator } from '../sim/operator/operator.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
@@ -140,7 +141,10 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
   const config = addsWindows ? { ...scenario.config, windows: fault.windows, time_zone: 'UTC' } : scenario.config;
   const rehearsal = await runScenario({ ...scenario, config, expect: fault.changesOutcome === true ? { run: expect.run } : expect }, main, {
     hooks: [fault.at(isTarget)],
-    resumePolicy: { ...buildResumePolicy(config), ...(addsWindows ? { getWindowWaitMs: createWindowWait(config) } : {}) },
+    resumePolicy: {
+      ...buildResumePolicy(config, expect.run === 'blocked'),
+      ...(addsWindows ? { getWindowWaitMs: createWindowWait(config) } : {}),
+    },
     settleMs,
   });
   return { rehearsal, count, wrong: findProblems(rehearsal, scenario, fault) };
@@ -178,9 +182,11 @@ function findProblems(
 /**
  * The simulated operator follows a pause's advice after ten minutes and resumes. Eight attempts outlast the longest wait in any scenario.
  */
-function buildResumePolicy(config: Scenario['config']): ResumePolicy {
+function buildResumePolicy(config: Scenario['config'], expectsRefusal: boolean): ResumePolicy {
   const operator = new SimOperator(config);
-  return { afterMs: 600_000, times: 8, repair: (context, _ending, problems) => operator.respond(context, problems) };
+  // A scenario about a refusal must end with it, so the operator leaves its blockers in place.
+  const isAnswered = ({ kind }: PrintedProblem): boolean => kind !== 'blocker' || !expectsRefusal;
+  return { afterMs: 600_000, times: 8, repair: (context, _ending, problems) => operator.respond(context, problems.filter(isAnswered)) };
 }
 
 function relaxExpectations({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
