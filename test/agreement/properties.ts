@@ -2,6 +2,7 @@
 import { checkAdviceWorks } from './advice-works/property.ts';
 import type { TestCluster } from './clusters.ts';
 import { checkEquivalentSettings } from './equivalent-settings/index.ts';
+import { checkPauseAdviceWorks } from './pause-advice-works.ts';
 import { checkPlanCoversRun } from './plan-covers-run/property.ts';
 
 /** Returns one line for each violation. The seed decides the property's own random choices. */
@@ -10,5 +11,6 @@ export type AgreementProperty = (cluster: TestCluster, seed: number) => Promise<
 export const properties: Readonly<Record<string, AgreementProperty>> = {
   'advice-works': checkAdviceWorks,
   'equivalent-settings': checkEquivalentSettings,
+  'pause-advice-works': checkPauseAdviceWorks,
   'plan-covers-run': checkPlanCoversRun,
 };
