@@ -4,6 +4,7 @@ import type { TestCluster } from './clusters.ts';
 import { checkEquivalentSettings } from './equivalent-settings/index.ts';
 import { checkPauseAdviceWorks } from './pause-advice-works.ts';
 import { checkPlanCoversRun } from './plan-covers-run/property.ts';
+import { checkReportMatchesRun } from './report-matches-run.ts';
 
 /** Returns one line for each violation. The seed decides the property's own random choices. */
 export type AgreementProperty = (cluster: TestCluster, seed: number) => Promise<readonly string[]>;
@@ -13,4 +14,5 @@ export const properties: Readonly<Record<string, AgreementProperty>> = {
   'equivalent-settings': checkEquivalentSettings,
   'pause-advice-works': checkPauseAdviceWorks,
   'plan-covers-run': checkPlanCoversRun,
+  'report-matches-run': checkReportMatchesRun,
 };
