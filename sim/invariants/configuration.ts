@@ -52,6 +52,20 @@ export function readWantsSnapshot(vmid: number, { world, config: { guests, machi
   return conflicting === undefined ? snapshot !== false : undefined;
 }
 
+/** Returns the `upgrade` setting of a guest or another machine, by its name in the world's log. */
+export function readMachineUpgrade(name: string, { world, config }: ConfiguredWorld): string {
+  const vmid = world.guests.all.find(({ inside }) => inside?.name === name)?.vmid;
+  for (const machine of Object.values(config.machines)) {
+    if ('devices' in machine) continue;
+    const isSame = machine.host === undefined ? machine.vmid === vmid : world.machines.at(machine.host)?.name === name;
+    if (isSame) return machine.upgrade ?? config.upgrade;
+  }
+  const entries = Object.entries(config.guests.patch).flatMap(([key, entry]) =>
+    typeof entry === 'object' && entry.upgrade !== undefined ? [[key, entry.upgrade] as const] : [],
+  );
+  return (vmid === undefined ? undefined : readMostSpecific(vmid, world, entries)[0]) ?? config.upgrade;
+}
+
 /** Returns the policy that was in effect at the event with this index. */
 export function readGuestPolicyAt(vmid: number, index: number, history: RunHistory): string {
   return readGuestPolicy(vmid, { world: history.world, config: getConfigAt(history, history.facts[index]?.atMs ?? 0) });

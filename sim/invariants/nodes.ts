@@ -15,7 +15,7 @@ import {
 import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
-import { readGuestPolicyAt } from './configuration.ts';
+import { readGuestPolicyAt, readMachineUpgrade } from './configuration.ts';
 import { describeCommand, findNodeInTurn, findStepBegunWhile, listDisruptions } from './disruptions.ts';
 import { listDueUpdates } from './withheld.ts';
 import { mayWaitForKernel } from './kernel-waits.ts';
@@ -310,7 +310,12 @@ function findUnpatchedMachine(
     if (machine === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
     const due = machine.due.filter((update) => !mayWaitForKernel(update, machine, history));
-    const { upgrade } = world.findNode(name) === undefined ? config : readNodeSettings(name, history);
+    const isNode = world.findNode(name) !== undefined;
+    const upgrade = isNode
+      ? readNodeSettings(name, history).upgrade
+      : config.upgrade === 'none'
+        ? 'none'
+        : readMachineUpgrade(name, history);
     if (upgrade === 'full' && due.length > 0) return `${name} is reported as patched, but has ${due.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||
