@@ -131,9 +131,9 @@ function formatHaGroups(world: ConfigFileWorld): string {
 function formatResourceMapping(world: ConfigFileWorld, kind: 'pci' | 'usb' | 'dir'): string {
   return Object.entries(world.spec.mappings ?? {})
     .filter(([, item]) => item.kind === kind)
-    .map(([id, { nodes, live }]) => {
+    .map(([id, { nodes, live, path = '/srv/share' }]) => {
       const maps = nodes.map(
-        (node) => `\tmap ${kind === 'dir' ? '' : 'id=10de:1eb8,'}node=${node},path=${kind === 'dir' ? '/srv/share' : '0000:01:00.0'}\n`,
+        (node) => `\tmap ${kind === 'dir' ? '' : 'id=10de:1eb8,'}node=${node},path=${kind === 'dir' ? path : '0000:01:00.0'}\n`,
       );
       return `${id}\n${maps.join('')}${live === true ? '\tlive-migration-capable 1\n' : ''}\n`;
     })

@@ -1,6 +1,6 @@
 /** Machines outside the cluster, which are reached over the network, and the boot sequence of any host without Proxmox VE. */
 import { isSwarmTask, getContainerServiceName } from '../../src/clients/linux/autostart.ts';
-import { createPlainHost, type SimNode } from './node.ts';
+import { createPlainHost, markInstalledAfterBoot, type SimNode } from './node.ts';
 import { startClientWork, interruptClientWork } from '../services/client-work.ts';
 import type { MachineSpec } from '../world/spec.ts';
 import { setUpTlsOnHost } from '../services/tls/web-server.ts';
@@ -18,6 +18,7 @@ export class SimMachines {
         const machine = createPlainHost(name, { ...spec, address }, world.latencies);
         machine.bootId = world.random.stream('machines').uuid();
         machine.bootedAtMs = world.timers.now() - 86_400_000;
+        markInstalledAfterBoot(machine, world.timers.now());
         if (spec.off === true) machine.power = 'off';
         startClientWork(world, machine, spec.work ?? []);
         setUpTlsOnHost(world, machine, spec);

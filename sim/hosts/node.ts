@@ -233,6 +233,10 @@ export class SimNode {
   }
 }
 
+export function markInstalledAfterBoot({ spec, apt }: SimNode, nowMs: number): void {
+  for (const name of spec.installedAfterBoot ?? []) apt.installedAtMs.set(name, nowMs);
+}
+
 /** These packages exist only on Proxmox VE nodes. */
 const proxmoxPackages = /^(ceph-|corosync|libpve-|lxc-pve|proxmox-|pve-|qemu-server|zfsutils)/;
 

@@ -4,7 +4,8 @@
  */
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
-import { isBlockingFinding } from '../../src/model/run/finding.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
+import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { RehearsalOutcome, RehearsalProgress, RehearsalReport, RehearsalResult } from '../../src/model/run/rehearsal.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
@@ -16,22 +17,27 @@ import { simulateRun, type SimulatedRunOptions } from './simulated-run.ts';
 import { formatRehearsalAsScenario } from './save-scenario.ts';
 import { parseScenario, type Scenario } from '../scenario/scenario.ts';
 import { rehearseEverySingleFault, TurnStateRecorder } from './single-faults.ts';
-import { addCertificatesToWorld, omitSkippedCertificates } from './cluster-copy/certificates.ts';
-import { addExportersToWorld, omitSkippedExporters } from './cluster-copy/exporters.ts';
+import { addCertificatesToWorld } from './cluster-copy/certificates.ts';
+import { addExportersToWorld } from './cluster-copy/exporters.ts';
 import { addOperatingSystemsToWorld } from './cluster-copy/operating-systems.ts';
-import { addUnifiNetworksToWorld, omitSkippedDevices } from './cluster-copy/unifi.ts';
-import { planSimulatedCluster, listCopyDifferences, type DiscoveryWithPlan } from './compare-plans.ts';
+import { addUnifiNetworksToWorld } from './cluster-copy/unifi.ts';
+import { planSimulatedCluster, type DiscoveryWithPlan } from './compare-plans.ts';
+import { listCopyDifferences, listUncopiedRemarks } from './copy-differences.ts';
+import { addStoredStateToWorld } from './cluster-copy/state-files.ts';
 import { addHookProgramsToWorld, listUnsimulatedHooks } from './cluster-copy/hooks.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
   readonly scenario: Scenario;
   readonly config: Config;
-  /** The discovered state of the simulated cluster. The plan is also made for that cluster. */
+  /** The discovered state of the simulated cluster. The findings and the plan are also those of that cluster. */
   readonly cluster: ClusterState;
+  readonly findings: readonly Finding[];
   readonly plan: Plan;
-  /** The ways in which the copy differs from the real cluster. The list is empty for a scenario. */
+  /** What the copy leaves out or assumes. This list and the next are empty for a scenario. */
   readonly missing: readonly string[];
+  /** The findings, plan entries and dependencies in which the copy differs from the real cluster. */
+  readonly differences: readonly string[];
   /** The state, findings and plan of the real cluster. A scenario has none. */
   readonly real?: DiscoveryWithPlan;
 }
@@ -47,43 +53,47 @@ export interface RehearsalRequest {
   readonly onPart?: (part: RehearsalProgress) => void;
 }
 
-/** Builds a copy of the real cluster and plans both. Any decision that differs is added to `missing`. */
+/** Builds a copy of the real cluster, plans it too, and compares the two. */
 export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
-  const omitters = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
-  // The copy gets only the kernels that the real plan installs, so they must not wait for the lead node again.
-  const config = omitters.reduce<Config>((rest, without) => without(rest, real.plan), {
-    ...originalConfig,
-    alertmanager: 'none',
-    lead_node: 'none',
-  });
-  const copied = buildClusterCopy(real.cluster);
-  const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
-  const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
-  const simulated = await planSimulatedCluster(copy, config);
+  const config: Config = { ...originalConfig, alertmanager: 'none', prometheus: 'none' };
+  const copy = buildClusterCopy(real.cluster);
+  const withSystems = addOperatingSystemsToWorld(addStoredStateToWorld(copy.world, real.cluster, config), real.record, config);
+  const parts = [addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
   const scenario: Scenario = {
     file: 'cluster copy',
     intent: 'The simulated copy must behave like the real cluster',
-    world: copy.world,
+    world: parts.reduce((world, withPart) => withPart(world, real.plan, config), withSystems),
     ownNode: copy.ownNode,
     only: [],
+    ...omitUndefined({ targets: real.plan.targets?.requested }),
+    selections: real.record.selections,
     seed,
     config,
     do: [],
     expect: { run: 'finished' },
   };
-  return {
-    scenario,
-    config,
-    cluster: simulated.cluster,
-    plan: simulated.plan,
-    missing: [
-      ...copy.missing,
-      ...(originalConfig.alertmanager === 'none' ? [] : ['Alertmanager: no silence is created, and no alert is waited for']),
-      ...listUnsimulatedHooks(real.plan),
-      ...listCopyDifferences(real, simulated),
-    ],
-    real,
-  };
+  const simulated = await planSimulatedCluster({ ...scenario, startMs: copy.startMs }, config);
+  const missing = [
+    ...copy.missing,
+    ...(originalConfig.alertmanager === 'none' ? [] : ['Alertmanager: no silence is created, and no alert is waited for']),
+    ...(originalConfig.prometheus === 'none' ? [] : ['Prometheus: it is not asked whether it reaches an exporter']),
+    ...listUnsimulatedHooks(real.plan),
+    ...listAssumptionsAboutMachines(real.plan),
+    ...listUncopiedRemarks(real, simulated),
+  ];
+  const { cluster, findings, plan } = simulated;
+  return { scenario, config, cluster, findings, plan, missing, differences: listCopyDifferences(real, simulated), real };
+}
+
+const assumptionsByStage: Readonly<Record<string, string>> = {
+  guests: 'the applications in guests; every update is assumed to succeed, and to leave them working',
+  machines: 'the clients of backup and file servers; the servers are assumed to be idle',
+  unifi: 'the cabling of network devices; no device is assumed to disconnect a node',
+  certificates: 'why a certificate is due; it is simulated as expiring within a day',
+};
+
+function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[] {
+  return [...new Set(machines.flatMap(({ stage }) => assumptionsByStage[stage] ?? []))];
 }
 
 /**
@@ -94,8 +104,8 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
 export async function prepareScenarioRehearsal(text: string, file: string, seed: number | undefined): Promise<RehearsalSetup> {
   const scenario = parseScenario(text, file);
   const config = configSchema.parse(scenario.config);
-  const { cluster, plan } = await planSimulatedCluster(scenario, config);
-  return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, cluster, plan, missing: [] };
+  const { cluster, findings, plan } = await planSimulatedCluster(scenario, config);
+  return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, cluster, findings, plan, missing: [], differences: [] };
 }
 
 /**
@@ -104,7 +114,7 @@ export async function prepareScenarioRehearsal(text: string, file: string, seed:
  * @throws InvalidFaultError if an entry of `fail` is invalid or does not apply to this plan.
  */
 export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequest): Promise<RehearsalReport> {
-  const { scenario, config, cluster, plan, missing, real } = setup;
+  const { scenario, config, cluster, plan, missing, differences, real } = setup;
   const { version, fail, everySingleFault: every, onPart = () => undefined } = request;
   const targets = { world: scenario.world, ownNode: scenario.ownNode, config, cluster, plan };
   const requestedFaults = fail.map((words) => parseFailOption(words, targets));
@@ -126,7 +136,8 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
   return {
     cluster: scenario.world.name ?? scenario.ownNode,
     missing,
-    plan,
+    // A blocked rehearsal shows only what was found on the real cluster.
+    ...(blocked ? { differences: [], plan: real.plan } : { differences, plan }),
     rehearsed,
     problems:
       real === undefined && fail.length === 0
@@ -143,7 +154,7 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
             requestedFaults,
             end: await getReplayedEnd(rehearsed.end, scenarioWithFaults, version),
             takenAtMs: real.cluster.takenAtMs,
-            missing,
+            missing: [...missing, ...differences],
           }),
         }),
   };

@@ -7,6 +7,7 @@ import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import type { SelectableGuest } from '../../src/model/guests/selector.ts';
 import { findUnmatchedSelectors } from '../../src/config/selector-problems.ts';
+import { listShares } from '../hosts/mounts.ts';
 import { specToSelectableGuest } from './selectable-guest.ts';
 import type { GuestSpec, NodeSpec, WorldSpec } from '../world/spec.ts';
 import { sharedStorageTypes } from '../cluster/storages.ts';
@@ -59,7 +60,7 @@ export function sampleWorldGuests(world: WorldSpec, config: Config, node: string
         policy,
       });
   }
-  const keptVmids = new Set([...kept.values()].map(({ vmid }) => vmid));
+  const keptVmids = new Set([...[...kept.values()].map(({ vmid }) => vmid), ...listProviderVmids(world)]);
   const sample = guests.filter(({ vmid }) => keptVmids.has(vmid)).map(({ vmid, spec }) => specToSelectableGuest(vmid, spec));
   const omitted = guests.filter(({ vmid }) => !keptVmids.has(vmid));
   return {
@@ -71,6 +72,22 @@ export function sampleWorldGuests(world: WorldSpec, config: Config, node: string
     config: dropUnmatchedEntries(config, sample),
     kinds: [...kept.values()].map(({ key: _key, ...sample }) => sample),
   };
+}
+
+/** Without these guests, a storage, a route, a name server or the quorum device would be gone before any fault. */
+function listProviderVmids(world: WorldSpec): readonly number[] {
+  const { nodes, guests = {}, storages = {}, routes = [], quorum } = world;
+  const needed = Object.values(nodes).flatMap((spec) => [
+    ...listShares({ spec }, world).map(({ server }) => server),
+    ...(spec.files?.['/etc/resolv.conf']?.split(/\s+/) ?? []),
+  ]);
+  const isNeededAt = (address: string): boolean => needed.includes(address);
+  return [
+    ...Object.entries(guests).flatMap(([vmid, { addresses = [] }]) => (addresses.some(isNeededAt) ? Number(vmid) : [])),
+    ...Object.values(storages).flatMap(({ servedBy }) => servedBy ?? []),
+    ...routes.flatMap(({ through }) => through ?? []),
+    ...[quorum?.qdevice?.on ?? []].flat(),
+  ];
 }
 
 /** A policy or an exclusion for a guest that was left out would block the run. */

@@ -2,6 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { configSchema, type Config } from '../../src/config/schema.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
+import type { SkippedMachine } from '../../src/model/plan/plan.ts';
 import type { RehearsalOutcome } from '../../src/model/run/rehearsal.ts';
 import type { RequestedFault } from './fail-option.ts';
 import type { ScenarioExpectations, Scenario } from '../scenario/scenario.ts';
@@ -31,17 +33,27 @@ export function formatRehearsalAsScenario({ scenario, config, requestedFaults, e
       ? []
       : ['The maintenance windows are omitted, because a replay always starts on a Sunday at 04:00 UTC.']),
   ];
+  const selections = Object.entries(scenario.selections ?? {}).flatMap(([stage, { patched, skipped }]) =>
+    patched.length + skipped.length === 0 ? [] : [[stage, { patched, skipped: skipped.map(omitPrivateReason) }] as const],
+  );
   const file = {
     intent: `The rehearsal of ${cluster} must end as it did when it was saved`,
     world: 'empty',
     'own-node': scenario.ownNode,
     seed: scenario.seed,
+    ...omitUndefined({ targets: scenario.targets }),
+    ...(selections.length === 0 ? {} : { selections: Object.fromEntries(selections) }),
     ...serializeWorldSpec(scenario.world),
     config: getNonDefaultConfig(config),
     do: requestedFaults.map((requested) => requested.written),
     expect: buildExpectations(end),
   };
   return `${comments.map((text) => `# ${text}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
+}
+
+/** A reason may quote whatever a machine has printed. */
+function omitPrivateReason({ remedy: _remedy, ...skipped }: SkippedMachine): SkippedMachine {
+  return skipped.upToDate === true ? skipped : { ...skipped, why: 'it was skipped on the cluster that was copied' };
 }
 
 /** Returns only the settings that differ from the defaults, which keeps the file short. */

@@ -26,7 +26,7 @@ import { getServiceTargets, prepareRunTrigger } from '../scenario/run-trigger.ts
 import type { AgentExit } from '../scenario/runner-types.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { World } from '../world/world.ts';
-import { patchRunStages } from '../../src/stages/index.ts';
+import { getRehearsalStages } from './selected-stages.ts';
 import { findDrainedNode } from '../../src/engine/journal/drained-node.ts';
 
 export interface SimulatedRunOptions {
@@ -76,7 +76,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         processContext.onEvent(event, text);
         const margin = world === undefined ? undefined : measureRebootMargin(event, now, world);
         if (margin !== undefined) margins.push(margin);
-        if (!isRedundantLogEvent(event))
+        if (margin !== undefined || !isRedundantLogEvent(event))
           acts.push({ atMs: elapsed(), subject: 'proxroll', text, level, ...(margin === undefined ? {} : { margin }) });
         if (world !== undefined) options.onEvent?.(event, world);
       };
@@ -87,7 +87,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         logins: buildSimulatedLogins(config),
         sessions: new Map(),
         version: options.version,
-        stages: patchRunStages,
+        stages: getRehearsalStages(scenario),
         onBug: rethrowMachineBug,
       };
       prepareRunTrigger(runtime, processContext, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))

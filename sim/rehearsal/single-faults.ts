@@ -134,7 +134,8 @@ async function rehearseTurn(
   const { nodePlan, sample, next } = chosen.turn;
   const faults = listTurnFaults(chosen);
   if (faults.length === 0) return [];
-  const reduced: Scenario = { ...scenario, world: sample.world, only: [nodePlan.node], do: [] };
+  const { targets: _targets, ...untargeted } = scenario;
+  const reduced: Scenario = { ...untargeted, world: sample.world, only: [nodePlan.node], do: [] };
   const runOptions: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { nextNode: next }) };
   const config = await shortenTimeouts(reduced, sample.config, runOptions);
   const { cluster, plan } = await planSimulatedCluster(

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { coerceConfigValues } from '../../src/config/parsing/coerce-values.ts';
 import { describeSchemaIssues, schemaParseOptions } from '../../src/config/parsing/schema-problems.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import type { StageSelection } from '../../src/model/plan/planning-record.ts';
 import { scenarioActionSchema } from './action-schema.ts';
 import type { ParsedScenarioAction } from './action-schema.ts';
 import type { Fault } from '../faults/fault.ts';
@@ -27,6 +28,8 @@ export interface Scenario {
   readonly only: readonly string[];
   /** The targets of `proxroll run`. */
   readonly targets?: readonly string[];
+  /** The only machines that each stage after the nodes may patch, and why it skips the others. Only `proxroll rehearse` reads this. */
+  readonly selections?: Readonly<Record<string, StageSelection>>;
   /** The node to drain with `proxroll drain`, instead of patching the cluster. */
   readonly drain?: string;
   /** How the initial plan was approved: `shown` as with `proxroll run --plan DIGEST`, or `stored` as with `proxroll approve`. */
@@ -87,6 +90,15 @@ const expectationsSchema = z.strictObject({
   noout: z.boolean().optional(),
 });
 
+const skippedMachineSchema = z.strictObject({
+  subject: z.string(),
+  why: z.string(),
+  remedy: z.string().exactOptional(),
+  upToDate: z.literal(true).exactOptional(),
+  hasSkippedUpdates: z.literal(true).exactOptional(),
+  onlyNeedsRestart: z.literal(true).exactOptional(),
+});
+
 export const scenarioSchema = z.strictObject({
   ...worldSchemaShape,
   intent: z.string().regex(/\bmust\b/, "must be a sentence that contains the word 'must'"),
@@ -99,6 +111,7 @@ export const scenarioSchema = z.strictObject({
     .array(z.union([z.string(), z.number().int()]))
     .min(1)
     .optional(),
+  selections: z.record(z.string(), z.strictObject({ patched: z.array(z.string()), skipped: z.array(skippedMachineSchema) })).optional(),
   drain: z.string().optional(),
   approved: z.enum(['shown', 'stored']).optional(),
   trigger: z.enum(['timer', 'operator']).optional(),
@@ -123,6 +136,7 @@ export function parseScenario(text: string, file: string): Scenario {
     seed,
     only,
     targets,
+    selections,
     drain,
     approved,
     trigger,
@@ -161,6 +175,7 @@ export function parseScenario(text: string, file: string): Scenario {
     do: actions,
     ...(chance === undefined ? {} : { chance }),
     ...(targets === undefined ? {} : { targets: targets.map(String) }),
+    ...(selections === undefined ? {} : { selections }),
     ...(drain === undefined ? {} : { drain }),
     ...(approved === undefined ? {} : { approved }),
     ...(trigger === undefined ? {} : { trigger }),

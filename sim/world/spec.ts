@@ -31,9 +31,12 @@ export interface WorldSpec {
   readonly ha?: HaSpec;
   readonly ceph?: CephSpec;
   readonly latencies?: Partial<SimLatencies>;
-  /** Resource mappings, by name. */
+  /** Resource mappings, by name. `path` is the folder of a directory mapping, by default `/srv/share`. */
   readonly mappings?: Readonly<
-    Record<string, { readonly kind: 'pci' | 'usb' | 'dir'; readonly nodes: readonly string[]; readonly live?: boolean }>
+    Record<
+      string,
+      { readonly kind: 'pci' | 'usb' | 'dir'; readonly nodes: readonly string[]; readonly live?: boolean; readonly path?: string }
+    >
   >;
   /** SDN networks that exist on only some nodes, by name. */
   readonly networks?: Readonly<Record<string, readonly string[]>>;
@@ -81,6 +84,8 @@ export interface NodeSpec {
   /** Other installed kernels. If one is newer than the running kernel, a reboot is due. */
   readonly kernels?: readonly string[];
   readonly pinnedKernel?: string;
+  /** The age of that pin at the start of the simulation. */
+  readonly pinnedForMs?: number;
   /** The default kernel set in `/etc/default/grub`, which proxmox-boot-tool does not know about. */
   readonly grubDefault?: string;
   /** Block devices other than the root disk and its volume group, with their lsblk type: `{ 'data-dump': 'lvm', md0: 'raid1' }`. */
@@ -230,6 +235,8 @@ export interface OsSpec extends Pick<
   | 'fileSystems'
   | 'files'
   | 'rebootRequired'
+  | 'installedAfterBoot'
+  | 'removals'
   | 'address'
 > {
   /** The default is Debian. */

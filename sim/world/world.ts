@@ -18,7 +18,7 @@ import { SimGuests } from '../guests/lifecycle.ts';
 import { SimHaManager } from '../cluster/ha/manager.ts';
 import type { SimMigration } from '../guests/migration.ts';
 import { SimMachines } from '../hosts/machines.ts';
-import { createPlainHost, SimNode } from '../hosts/node.ts';
+import { createPlainHost, markInstalledAfterBoot, SimNode } from '../hosts/node.ts';
 import { SimPmxcfs } from '../cluster/pmxcfs.ts';
 import { SimProcess } from '../hosts/process.ts';
 import type { SimCommandResult } from '../hosts/process-types.ts';
@@ -301,6 +301,7 @@ export class World {
       guest.inside = createPlainHost(`${guest.title} (${guest.name})`, { address: guest.addresses[0], ...spec.inside }, this.latencies);
       guest.inside.bootId = this.random.stream('guests-inside').uuid();
       guest.inside.bootedAtMs = this.timers.now() - 86_400_000;
+      markInstalledAfterBoot(guest.inside, this.timers.now());
       startClientWork(this, guest.inside, spec.inside.work ?? []);
       setUpTlsOnHost(this, guest.inside, spec.inside);
     }
@@ -319,7 +320,7 @@ export class World {
     node.onBootStartedInBootId = node.bootId;
     for (const { kind, inside } of this.guests.on(node.name)) if (kind === 'lxc' && inside !== undefined) inside.bootId = node.bootId;
     node.bootedAtMs = this.timers.now() - (node.spec.upForMs ?? 30 * 86_400_000 + node.id * 3_600_000);
-    for (const name of node.spec.installedAfterBoot ?? []) node.apt.installedAtMs.set(name, this.timers.now());
+    markInstalledAfterBoot(node, this.timers.now());
     if (this.clustered && node.sickUnits.has('corosync')) {
       node.joined = false;
       node.hasReachedCorosync = false;

@@ -13,6 +13,7 @@ import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold
 import type { GuestListRow } from '../model/guests/guest.ts';
 import type { HoldFileContents } from '../model/cluster/node.ts';
 import type { PackageChangeWithChangelog } from '../model/plan/package-changes.ts';
+import type { PlanningRecord } from '../model/plan/planning-record.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
@@ -173,7 +174,7 @@ export interface CliActions {
    */
   announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly cluster: ClusterState }): Promise<void>;
   /** Discovers the cluster and builds a plan like the `plan` method, but through a read-only shell. */
-  observe(): Promise<PlanResult>;
+  observe(): Promise<PlanResult & { readonly record: PlanningRecord }>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
   /**

@@ -12,6 +12,7 @@ import type { TemporaryChange } from '../model/run/temporary-change.ts';
 import type { PauseError, PauseCode } from '../model/run/pause.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import type { SkippedMachine, MachinePlan, Plan } from '../model/plan/plan.ts';
+import type { InspectedSystem } from '../model/plan/planning-record.ts';
 import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext } from './run-context.ts';
@@ -53,6 +54,8 @@ export interface Runtime {
   readonly redact?: (text: string) => string;
   /** Called with an unexpected error that fails one machine but not the whole run. */
   readonly onBug?: (machine: string, error: unknown) => void;
+  /** Called with what was read about each guest or other machine that can be patched. */
+  readonly onSystemInspected?: (machine: string, system: InspectedSystem) => void;
   /** Set while a run is being cancelled for this rollback, which takes over some of its temporary changes. */
   readonly replacedBy?: Rollback;
   readonly version: string;

@@ -67,9 +67,11 @@ function printLastAptUpdateTime(process: SimProcess): number {
   return 0;
 }
 
-/** A pin that a world starts with is 41 days older than the simulation's default start time. */
+/** Unless its age is given, a pin that a world starts with is 41 days older than the simulation's default start time. */
 function printKernelPinTime(process: SimProcess): number {
-  const { pinnedKernel, pinnedAtMs = defaultStartMs - 41 * 86_400_000 } = process.node;
+  const { pinnedForMs } = process.node.spec;
+  const initialMs = pinnedForMs === undefined ? defaultStartMs - 41 * 86_400_000 : process.world.beganMs - pinnedForMs;
+  const { pinnedKernel, pinnedAtMs = initialMs } = process.node;
   if (pinnedKernel === undefined) return process.fail(1, `stat: cannot statx '${kernelPinFile}': No such file or directory`);
   process.out(`${Math.floor(pinnedAtMs / 1000)}`);
   return 0;

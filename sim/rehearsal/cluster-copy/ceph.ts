@@ -4,6 +4,8 @@ import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { CephSpec } from '../../world/spec.ts';
 import type { CopyGapReporter } from './node.ts';
 
+const rebalancingMinutes = 5;
+
 export function getPresentCeph({ ceph }: ClusterState, missing: CopyGapReporter): PresentCephFacts | undefined {
   if (ceph.known) return ceph.value.kind === 'present' ? ceph.value : undefined;
   missing(`Ceph (${ceph.why})`);
@@ -17,7 +19,9 @@ export function buildCephSpec(ceph: PresentCephFacts, { nodes }: ClusterState, m
   if (externalHosts.length > 0) missing(`Ceph hosts outside this cluster: ${externalHosts.map(([host]) => host).join(', ')}`);
   const outOsds = (ceph.osdStates ?? []).flatMap(({ id, isUp, isIn }) => (isUp || isIn ? [] : [id]));
   if (ceph.osdsUp + outOsds.length < ceph.osds) missing(`${ceph.osds - ceph.osdsUp - outOsds.length} OSDs that are down`);
-  if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
+  const isRebalancing = ceph.isOnlyRebalancing === true && ceph.isRecovering === true;
+  if (isRebalancing) missing(`how long Ceph goes on rebalancing; ${rebalancingMinutes} minutes are assumed`);
+  else if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
   // Older releases saved the health check codes, but not which of them were errors.
   const errors = ceph.errors ?? (ceph.health === 'HEALTH_ERR' ? ceph.checks : []);
   const { flags = [], pools = [] } = ceph;
@@ -44,6 +48,7 @@ export function buildCephSpec(ceph: PresentCephFacts, { nodes }: ClusterState, m
     .map(({ type, id, host }) => formatCephDaemon({ type, id: type === 'osd' ? id : host }));
   return {
     checks: Object.fromEntries(codes.map((code) => [code, { severity: errors.includes(code) ? 'HEALTH_ERR' : 'HEALTH_WARN' }])),
+    ...(isRebalancing ? { rebalancingMs: rebalancingMinutes * 60_000 } : {}),
     nooutHosts: groups.flatMap(([name, set]) => (set.includes('noout') ? [name] : [])),
     ...Object.fromEntries(
       Object.entries({ flags, muted, monitors, managers, mds, outOsds, outdated }).filter(([, list]) => list.length > 0),

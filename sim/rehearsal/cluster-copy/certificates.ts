@@ -3,21 +3,13 @@ import type { CertificateConfig, MachineReference } from '../../../src/config/se
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { wildcardToProbeHostname } from '../../../src/stages/certificates/x509.ts';
-import { isSkippedAsUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
+import type { Plan } from '../../../src/model/plan/plan.ts';
 import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, NodeSpec, WorldSpec } from '../../world/spec.ts';
 
 type TlsParts = Pick<OsSpec, 'authority' | 'tls' | 'manager'>;
 
 const dayMs = 86_400_000;
-
-/** Removes skipped certificates from the configuration, because the copy cannot reproduce why they were skipped. */
-export function omitSkippedCertificates(config: Config, { machines = [], skippedMachines }: Plan): Config {
-  const stays = (name: string): boolean =>
-    machines.some(({ steps }) => steps.some(({ certificate }) => certificate === name)) ||
-    skippedMachines.some((skipped) => skipped.subject === `certificate ${name}` && isSkippedAsUpToDate(skipped));
-  return { ...config, certificates: Object.fromEntries(Object.entries(config.certificates).filter(([name]) => stays(name))) };
-}
 
 export function addCertificatesToWorld(
   world: WorldSpec,
@@ -51,9 +43,11 @@ export function addCertificatesToWorld(
 }
 
 /** The plan does not list the proxy hosts, so one host is created for each name. */
-function buildProxyManagerSpec(name: string, { names }: CertificateConfig, leftMs: number): NonNullable<TlsParts['manager']> {
+function buildProxyManagerSpec(key: string, { names, npm }: CertificateConfig, leftMs: number): NonNullable<TlsParts['manager']> {
+  const name = typeof npm?.certificate === 'string' ? npm.certificate : key;
   return {
     certificates: { [name]: { names, leftMs } },
+    ...(npm === undefined ? {} : { sitesPort: npm.sites_port }),
     hosts: Object.fromEntries(names.map((candidate) => [wildcardToProbeHostname(candidate), name])),
   };
 }

@@ -2,7 +2,7 @@
  * Builds a simulated copy of a real cluster from its discovered state. Anything that discovery does not reveal, or that the
  * simulator cannot model, is reported rather than silently guessed.
  */
-import { getRequiredMemoryBytes, mayGuestBeRunning, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
+import { getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
@@ -10,9 +10,10 @@ import { buildCephSpec, getPresentCeph } from './ceph.ts';
 import type { HaFacts, QuorumFacts, ClusterState, StorageFacts, HaRule } from '../../../src/model/cluster/cluster-state.ts';
 import type { HaRuleSpec, HaSpec, QuorumSpec, StorageSpec, WorldSpec } from '../../world/spec.ts';
 import { createBackupSpecLookup } from './backups.ts';
-import { addSharesAndRoutes } from './underneath.ts';
+import { divideNodeMemory } from './memory.ts';
+import { addNetworkToWorld, getMappedFolder } from './network.ts';
 import { buildGuestSpec } from './guest.ts';
-import { estimateMemoryUse, buildNodeSpec, type CopyGapReporter } from './node.ts';
+import { buildNodeSpec, type CopyGapReporter } from './node.ts';
 
 export interface ClusterCopy {
   readonly world: WorldSpec;
@@ -32,27 +33,29 @@ export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
   const ceph = getPresentCeph(cluster, missing);
   const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
   const stays = new Set(services.flatMap(({ sid, failback }) => (failback === false ? [sid] : [])));
-  const guestBytes = new Map(
-    cluster.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(getGuestMemoryBytes))]),
-  );
-  const memoryShares = new Map(cluster.nodes.map((node) => [node.name, getGuestMemoryShare(node, guestBytes.get(node.name) ?? 0)]));
+  const memoryUses = new Map(cluster.nodes.map((node) => [node.name, divideNodeMemory(node, guests)]));
   const getBackupSpec = createBackupSpecLookup(cluster);
   const world: WorldSpec = {
     ...(cluster.membership.kind === 'cluster' ? { name: cluster.membership.name } : {}),
     clustered: cluster.membership.kind === 'cluster',
     nodes: Object.fromEntries(
-      cluster.nodes.map((node) => [
-        node.name,
-        buildNodeSpec(
-          node,
-          {
-            guestBytes: guestBytes.get(node.name) ?? 0,
-            storages: storages.filter((row) => row.node === node.name),
-            osds: ceph?.osdsByHost[node.name] ?? [],
-          },
-          missing,
-        ),
-      ]),
+      // The simulator numbers its nodes in this order.
+      [...cluster.nodes]
+        .sort((a, b) => a.nodeId - b.nodeId)
+        .map((node) => [
+          node.name,
+          buildNodeSpec(
+            node,
+            {
+              otherMemoryBytes: memoryUses.get(node.name)?.otherBytes ?? 0,
+              guests,
+              thinPools: (cluster.thinPools ?? []).filter((pool) => pool.node === node.name),
+              storages: storages.filter((row) => row.node === node.name),
+              osds: ceph?.osdsByHost[node.name] ?? [],
+            },
+            missing,
+          ),
+        ]),
     ),
     guests: Object.fromEntries(
       guests.map((guest) => [
@@ -65,7 +68,7 @@ export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
               isLocal: (storage) => isLocal(storage, guest.node, storages),
               failback: !stays.has(getHaServiceId(guest)),
               takenAtMs: cluster.takenAtMs,
-              memoryShare: memoryShares.get(guest.node) ?? 1,
+              takesBytes: memoryUses.get(guest.node)?.guestBytes.get(guest.vmid),
             },
             missing,
           ),
@@ -74,7 +77,14 @@ export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
     ),
     storages: buildStorageSpecs(cluster, storages),
     ...(cluster.mappings?.known === true && cluster.mappings.value.length > 0
-      ? { mappings: Object.fromEntries(cluster.mappings.value.map(({ id, kind, nodes, live }) => [id, { kind, nodes, live }])) }
+      ? {
+          mappings: Object.fromEntries(
+            cluster.mappings.value.map(({ id, kind, nodes, live }) => [
+              id,
+              { kind, nodes, live, ...(kind === 'dir' ? { path: getMappedFolder(id) } : {}) },
+            ]),
+          ),
+        }
       : {}),
     ...(cluster.networkNodes === undefined ? {} : { networks: cluster.networkNodes }),
     ...(cluster.crs === undefined ? {} : { crs: cluster.crs }),
@@ -85,7 +95,7 @@ export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
     ...(ceph === undefined ? {} : { ceph: buildCephSpec(ceph, cluster, missing) }),
   };
   reportGeneralGaps(cluster, guests, storages, missing);
-  return { world: addSharesAndRoutes(world, cluster, missing), ownNode: cluster.ownNode, startMs: cluster.takenAtMs, missing: [...gaps] };
+  return { world: addNetworkToWorld(world, cluster, missing), ownNode: cluster.ownNode, startMs: cluster.takenAtMs, missing: [...gaps] };
 }
 
 /** Reports what discovery never reveals about any cluster. */
@@ -122,19 +132,6 @@ function listPlacedGuests(cluster: ClusterState, missing: CopyGapReporter): read
   });
 }
 
-function isUp(guest: GuestFacts): boolean {
-  return guest.status.known && mayGuestBeRunning(guest);
-}
-
-function getGuestMemoryShare({ host }: NodeFacts, guestBytes: number): number {
-  return host.answered && host.facts.memory.known ? estimateMemoryUse(host.facts.memory.value, guestBytes).guestShare : 1;
-}
-
-/** Returns the guest's memory, or the simulator's default if it is unknown. */
-function getGuestMemoryBytes(guest: GuestFacts): number {
-  return valueOrDefault(getRequiredMemoryBytes(guest), 2 * 1024 ** 3);
-}
-
 function isLocal(storage: string, node: string, rows: readonly StorageFacts[]): boolean {
   return rows.find((row) => row.storage === storage && row.node === node)?.shared !== true;
 }
@@ -151,7 +148,9 @@ function buildStorageSpecs(cluster: ClusterState, rows: readonly StorageFacts[])
       type: first.plugin,
       shared: first.shared,
       content: first.content.join(','),
-      ...getStorageServer(storage, cluster),
+      ...(first.shared && first.capacity !== undefined
+        ? { totalBytes: first.capacity.totalBytes, usedBytes: first.capacity.totalBytes - first.capacity.freeBytes }
+        : {}),
       ...(nodes.length === cluster.nodes.length ? {} : { nodes }),
     };
   }
@@ -172,8 +171,15 @@ function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapRe
   const twoNode = quorum.flags.includes('2Node');
   const unsupportedFlags = quorum.flags.filter((flag) => !supportedQuorumFlags.includes(flag));
   if (unsupportedFlags.length > 0) missing(`the corosync flags: ${unsupportedFlags.join(', ')}`);
+  const { qdevice } = quorum;
   const device =
-    quorum.qdevice.kind === 'configured' ? { votes: getQdeviceVotes(quorum, ownVotes), connected: quorum.qdevice.trusted } : undefined;
+    qdevice.kind === 'configured'
+      ? {
+          votes: getQdeviceVotes(quorum, ownVotes),
+          connected: qdevice.trusted,
+          ...omitUndefined({ on: qdevice.guest, address: qdevice.host }),
+        }
+      : undefined;
   const needed = twoNode ? 1 : Math.floor((ownVotes + (device?.votes ?? 0)) / 2) + 1;
   if (needed !== quorum.threshold)
     missing(`the current quorum threshold of ${quorum.threshold}; the simulation uses ${needed}, calculated from the votes of the nodes`);
@@ -210,16 +216,4 @@ function buildHaRuleSpec(rule: HaRule, allNodes: readonly NodeFacts[]): HaRuleSp
 
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, item) => total + item, 0);
-}
-
-/** A server that was located is identified by its address, because simulated nodes cannot resolve other names. */
-function getStorageServer(
-  storage: string,
-  { storageServers = {}, serverLocations = [], nodes }: ClusterState,
-): Pick<StorageSpec, 'server' | 'servedBy'> {
-  const server = storageServers[storage];
-  if (server === undefined) return {};
-  const { node, vmid, addresses = [] } = serverLocations.find((location) => location.server === server) ?? {};
-  if (vmid !== undefined) return { server: addresses[0] ?? server, servedBy: vmid };
-  return { server: nodes.find(({ name }) => name === node)?.address ?? server };
 }

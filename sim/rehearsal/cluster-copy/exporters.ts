@@ -1,26 +1,18 @@
-/** Copies the exporters in a real cluster's plan. The plan does not reveal their listen addresses or who scrapes them. */
+/** Copies the exporters in a real cluster's plan. The plan does not reveal who scrapes them. */
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { exporterNames, getExporterPackageName } from '../../../src/model/packages/exporter.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../../src/model/plan/plan.ts';
+import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
 import type { OsSpec, WorldSpec } from '../../world/spec.ts';
 
-/** Removes skipped exporters, and settings that the copy cannot reproduce, from the configuration. */
-export function omitSkippedExporters(config: Config, plan: Plan): Config {
-  const kept = exporterNames.flatMap((kind) => {
-    const on = (config.exporters[kind]?.on ?? []).filter((target) => getExporterPlanStatus(kind, `${target}`, plan, config) !== 'left');
-    return on.length === 0 ? [] : [[kind, { on }] as const];
-  });
-  return { ...config, exporters: Object.fromEntries(kept), prometheus: 'none' };
-}
-
-/** Marks the exporters that are already up to date as installed. */
+/** Marks the exporters that the plan does not install as installed. */
 export function addExportersToWorld(world: WorldSpec, plan: Plan, config: Config): WorldSpec {
   const getInstalled = (target: string): Pick<OsSpec, 'installed'> => {
     const kinds = exporterNames.filter(
       (kind) =>
         config.exporters[kind]?.on.some((item) => `${item}` === target) === true &&
-        getExporterPlanStatus(kind, target, plan, config) === 'settled',
+        getExporterPlanStatus(kind, target, plan, config) === 'installed',
     );
     return { installed: Object.fromEntries(kinds.map((kind) => [getExporterPackageName(kind), '1'])) };
   };
@@ -43,7 +35,7 @@ export function addExportersToWorld(world: WorldSpec, plan: Plan, config: Config
 }
 
 /**
- * Returns what the plan does with one exporter.
+ * Returns what the plan shows about one exporter's package.
  *
  * @param target An entry of the exporter's `on` list.
  */
@@ -52,11 +44,12 @@ function getExporterPlanStatus(
   target: string,
   { machines = [], skippedMachines }: Plan,
   config: Config,
-): 'planned' | 'settled' | 'left' {
+): 'installed' | 'absent' {
   const machine = listConfiguredMachines(config).find(([name]) => name === target)?.[1];
   const vmid = machine?.vmid ?? (/^\d+$/.test(target) ? target : undefined);
   const matchesTitle = (title: string): boolean =>
     title === `${kind} exporter on ${target}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
-  if (machines.some(({ node }) => matchesTitle(node))) return 'planned';
-  return skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'settled' : 'left';
+  const steps = machines.find(({ node }) => matchesTitle(node))?.steps;
+  if (steps !== undefined) return steps.some((step) => getStepKindWithoutStage(step.kind) === 'install') ? 'absent' : 'installed';
+  return skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && matchesTitle(skipped.subject)) ? 'installed' : 'absent';
 }

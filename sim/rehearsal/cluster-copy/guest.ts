@@ -1,13 +1,10 @@
 /** Converts one guest of a real cluster into a spec, including the parts of its configuration that limit where it can run. */
-import {
-  formatGuestTitle,
-  getRequiredMemoryBytes,
-  type GuestConfig,
-  type GuestFacts,
-  type GuestVolume,
-} from '../../../src/model/guests/guest.ts';
+import { formatGuestTitle, type GuestConfig, type GuestFacts, type GuestVolume } from '../../../src/model/guests/guest.ts';
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
-import type { GuestSpec, HaResourceSpec } from '../../world/spec.ts';
+import { isGuestAgentEnabled } from '../../../src/stages/os-patching/clients/guest-agent.ts';
+import { getGuestMacAddress } from '../../guests/guest.ts';
+import { MiB, type GuestSpec, type HaResourceSpec } from '../../world/spec.ts';
 import type { CopyGapReporter } from './node.ts';
 
 /** This size is assumed if discovery does not reveal one. Copying it takes minutes, as it does on real hosts. */
@@ -20,15 +17,14 @@ export interface GuestCopyContext {
   /** True if the HA manager moves the guest back to its node automatically. */
   readonly failback: boolean;
   readonly takenAtMs: number;
-  /** The share of its configured memory that the guest really uses. */
-  readonly memoryShare: number;
+  /** The memory that the guest really uses, if it runs. */
+  readonly takesBytes: number | undefined;
 }
 
 export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, missing: CopyGapReporter): GuestSpec {
-  const { isLocal, takenAtMs, memoryShare } = context;
+  const { isLocal, takenAtMs, takesBytes } = context;
   const replicas = buildReplicaSpecs(guest, takenAtMs);
   const title = formatGuestTitle(guest);
-  const takesBytes = Math.round(valueOrDefault(getRequiredMemoryBytes(guest), 0) * memoryShare);
   // The server's running tasks are reported together with the other tasks that the copy lacks.
   const servesBackups = guest.serverTasks?.known === true;
   const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, context.failback, missing);
@@ -41,7 +37,7 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
     status: toSpecStatus(guest, title, missing),
     onBoot: guest.config.known && guest.config.value.onBoot,
     ...(guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {}),
-    ...(takesBytes < valueOrDefault(guest.memoryBytes, 0) ? { takesBytes } : {}),
+    ...(takesBytes !== undefined && takesBytes < valueOrDefault(guest.memoryBytes, 0) ? { takesBytes } : {}),
     ...(guest.template ? { template: true } : {}),
     ...(guest.tags.length === 0 ? {} : { tags: guest.tags }),
     ...(guest.pool === undefined ? {} : { pool: guest.pool }),
@@ -49,11 +45,14 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
     ...(ha === undefined ? {} : { ha }),
     ...(replicas === undefined ? {} : { replicas }),
     ...(guest.config.known && guest.config.value.snapshots !== undefined ? { snapshots: guest.config.value.snapshots } : {}),
-    ...(servesBackups ? { inside: { product: 'pbs', pending: [] } } : {}),
-    ...(guest.config.known
-      ? { diskBytes: 0, config: { ...buildConfigLines(guest, guest.config.value, isLocal), ...(servesBackups ? { agent: '1' } : {}) } }
-      : {}),
+    // A guest needs an operating system to answer the probes after its restart.
+    ...(servesBackups || canBeEntered(guest) ? { inside: servesBackups ? { product: 'pbs' } : {} } : {}),
+    ...(guest.config.known ? { diskBytes: 0, config: { ...buildConfigLines(guest, guest.config.value, isLocal) } } : {}),
   };
+}
+
+function canBeEntered({ kind, template, config }: GuestFacts): boolean {
+  return !template && (kind === 'lxc' || (config.known && isGuestAgentEnabled(config.value.agent)));
 }
 
 function buildReplicaSpecs({ replicas }: GuestFacts, takenAtMs: number): GuestSpec['replicas'] {
@@ -92,10 +91,15 @@ function buildHaResourceSpec(
 }
 
 function buildConfigLines(guest: GuestFacts, config: GuestConfig, isLocal: (storage: string) => boolean): Readonly<Record<string, string>> {
-  const { kind } = guest;
-  const net = (bridge: string): string => (kind === 'qemu' ? `virtio,bridge=${bridge}` : `name=eth0,bridge=${bridge},type=veth`);
+  const { kind, vmid } = guest;
+  // Servers and routers are recognised by this address.
+  const mac = getGuestMacAddress(vmid);
+  const net = (bridge: string): string =>
+    kind === 'qemu' ? `virtio=${mac},bridge=${bridge}` : `name=eth0,bridge=${bridge},hwaddr=${mac},type=veth`;
   return {
     ...(kind === 'qemu' ? { cpu: config.cpuType } : {}),
+    // The simulator would otherwise give a guest without a network its default bridge.
+    net0: kind === 'qemu' ? `virtio=${mac}` : `name=eth0,hwaddr=${mac},type=veth`,
     ...Object.fromEntries(config.bridges.map((bridge, index) => [`net${index}`, net(bridge)])),
     ...Object.fromEntries(config.volumes.map((volume) => [volume.key, formatVolume(volume, isLocal)])),
     ...Object.fromEntries(config.pinnedBy.map((key) => [key, formatDevice(key)])),
@@ -103,9 +107,12 @@ function buildConfigLines(guest: GuestFacts, config: GuestConfig, isLocal: (stor
       (config.mapped ?? []).map(({ key, kind: sort, mapping }) => [key, sort === 'dir' ? mapping : `mapping=${mapping}`]),
     ),
     ...buildStartupLine(config),
-    ...(config.machine === undefined ? {} : { machine: config.machine }),
+    ...omitUndefined({ machine: config.machine, hugepages: config.hugepages, agent: config.agent, uid: config.uid }),
+    ...(config.balloonBytes === undefined ? {} : { balloon: `${config.balloonBytes / MiB}` }),
+    ...(config.isWindows === true ? { ostype: 'win11' } : {}),
+    ...buildDeviceRuleLines(config),
     ...(config.vncClipboard === true ? { vga: 'std,clipboard=vnc' } : {}),
-    ...(config.processors === undefined ? {} : { cores: `${config.processors}` }),
+    cores: `${config.processors ?? 1}`,
     ...(config.boundFrom === undefined ? {} : { affinity: `${config.boundFrom}` }),
     ...buildRequirementLines(config),
   };
@@ -128,6 +135,11 @@ function buildRequirementLines({ needs = [] }: GuestConfig): Readonly<Record<str
     lines[key] = before === undefined ? value : key === 'args' ? `${before} ${value}` : `${before}\n${key}: ${value}`;
   }
   return lines;
+}
+
+function buildDeviceRuleLines({ allowedDevices = [] }: GuestConfig): Readonly<Record<string, string>> {
+  const key = 'lxc.cgroup2.devices.allow';
+  return allowedDevices.length === 0 ? {} : { [key]: allowedDevices.map((numbers) => `c ${numbers} rwm`).join(`\n${key}: `) };
 }
 
 /** The startup delay matters because a node is not healthy until it has started all its guests. */

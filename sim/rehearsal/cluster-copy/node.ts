@@ -2,29 +2,31 @@
 import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/soft-reboot.ts';
 import type { DkmsFacts } from '../../../src/model/cluster/boot.ts';
 import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
-import type { HostFacts, KernelFacts, MemoryFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
+import type { HostFacts, KernelFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
 import { extractPveVersion } from '../../../src/model/guests/migration-obstacles.ts';
+import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { PackageSet } from '../../../src/model/packages/package-set.ts';
-import type { QueryResult } from '../../../src/model/query-result.ts';
+import type { RedundantStorageFacts } from '../../../src/model/cluster/storage-redundancy.ts';
+import type { ThinPoolFacts } from '../../../src/model/cluster/thin-pool.ts';
+import { valueOrDefault, type QueryResult } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { getMajorVersion } from '../../../src/model/packages/version.ts';
 import { packagesComparedBetweenNodes } from '../../../src/clients/apt/dpkg.ts';
-import { getMinArcBytes } from '../../hosts/memory.ts';
-import { defaultHostMemoryBytes } from '../../hosts/node.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
 import type { NodeSpec, PackageSpec, PveMajor } from '../../world/spec.ts';
-import { placeholderCveIds } from '../../packages/apt-state.ts';
-
-/** This is a typical size for a kernel package, because apt's simulation does not print sizes. */
-const kernelBytes = 110_000_000;
+import { getReservedArcBytes } from './memory.ts';
+import { buildPackageSpecs, listAbsentPackages } from './packages.ts';
 
 /** Receives a description, written for the user, of something that the copy does not reproduce. */
 export type CopyGapReporter = (text: string) => void;
 
 /** The facts about the cluster that are needed to copy one node. */
 export interface NodeCopyContext {
-  /** The total configured memory of the node's running guests. */
-  readonly guestBytes: number;
+  /** The memory that the node uses apart from its guests. */
+  readonly otherMemoryBytes: number;
+  /** All guests of the cluster. */
+  readonly guests: readonly GuestFacts[];
+  readonly thinPools: readonly ThinPoolFacts[];
   readonly storages: readonly StorageFacts[];
   readonly osds: readonly number[];
 }
@@ -97,30 +99,36 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
     shared || capacity === undefined ? [] : [[storage, capacity] as const],
   );
   const unavailableStorages = context.storages.filter((row) => !row.available).map((row) => row.storage);
+  const redundancy = facts.redundancy === undefined ? undefined : fact(facts.redundancy, 'its redundant storage');
+  const thinMetadata = context.thinPools.flatMap(({ storage, usage }) =>
+    usage.known ? [[storage, usage.value.metadataPercent] as const] : [],
+  );
   return {
     pve,
-    installed: { ...buildInstalledVersions(facts, pending), ...buildDkmsPackages(dkms) },
+    installed: { ...buildOptionalPackages(facts), ...buildInstalledVersions(facts, pending), ...buildDkmsPackages(dkms) },
     ...optionalField('blockDevices', buildBlockDevices(facts)),
     ...optionalField('cpuModel', fact(facts.cpuModel, 'its processor')),
-    ...(memory === undefined
-      ? {}
-      : { memoryBytes: memory.totalBytes, otherMemoryBytes: estimateMemoryUse(memory, context.guestBytes).otherBytes }),
+    ...(memory === undefined ? {} : { memoryBytes: memory.totalBytes, otherMemoryBytes: context.otherMemoryBytes }),
     ...(memory?.cachedBytes === undefined ? {} : { arcBytes: memory.cachedBytes + getReservedArcBytes(memory) }),
     ...(kernel === undefined
       ? {}
       : {
           kernel: kernel.running,
           kernels: listBootableKernels(kernel.installed, kernel.expected).filter((release) => release !== kernel.running),
-          ...(kernel.pinned ? { pinnedKernel: kernel.expected } : {}),
+          ...buildPinSpec(kernel, facts),
         }),
     ...(kernel === undefined ? {} : buildLoaderSpec(kernel, facts)),
-    ...(pending === undefined ? {} : { pending: buildPackageSpecs(name, pending, held, missing), removals: pending.removals }),
+    ...(pending === undefined ? {} : { pending: buildPendingSpecs(name, pending, held, missing), removals: pending.removals }),
     held,
     ...optionalField('repositories', fact(facts.repositories, 'its repositories')),
     ...optionalField('subscribed', fact(facts.subscribed, 'its subscription')),
     ...optionalField('dpkgAudit', fact(facts.dpkgAudit, 'whether dpkg has broken packages')),
     ...(files === undefined ? {} : { fileSystems: Object.fromEntries(files.map(({ mountPoint, ...room }) => [mountPoint, room])) }),
     ...(zfs === undefined ? {} : { zfs: zfs.kind === 'unhealthy' ? 'degraded' : zfs.kind }),
+    ...(facts.zfsPools?.known === true ? { zfsPools: facts.zfsPools.value } : {}),
+    ...(redundancy === undefined ? {} : buildRedundancySpec(redundancy)),
+    ...(thinMetadata.length === 0 ? {} : { thinMetadataPercent: Object.fromEntries(thinMetadata) }),
+    ...optionalField('corosyncLinks', countCorosyncLinks(facts)),
     failedUnits: failed.filter((unit) => !inactiveUnits.some(([name]) => unit === `${name}.service`)),
     ...optionalField('links', fact(facts.links, 'its interfaces and bridges')),
     ...(facts.addresses === undefined ? {} : optionalField('addresses', fact(facts.addresses, 'its addresses'))),
@@ -138,6 +146,7 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
     ...(hold !== 'none' && hold.path === nodeHoldPath ? { hold: hold.text } : {}),
     files: {
       ...(hold === 'none' || hold.path === nodeHoldPath ? {} : { [hold.path]: hold.text }),
+      ...buildAssumedFiles(name, facts, context.guests, missing),
       ...buildRequiredFiles(name, facts, missing),
       ...buildFastRebootFiles(facts),
       ...buildDkmsFiles(dkms, kernel?.installed ?? []),
@@ -147,6 +156,12 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
       ...(Math.abs(clock) < minClockOffsetMs ? {} : { offsetMs: clock }),
     },
   };
+}
+
+/** Each entry reads `link 0 to node 2`. */
+function countCorosyncLinks({ corosyncLinks }: HostFacts): number | undefined {
+  const count = new Set(valueOrDefault(corosyncLinks, []).map((link) => link.split(' ')[1])).size;
+  return count > 1 ? count : undefined;
 }
 
 function buildDkmsPackages(dkms: DkmsFacts | undefined): Readonly<Record<string, string>> {
@@ -184,12 +199,38 @@ function buildFastRebootFiles({ fastRestarts: facts }: HostFacts): Readonly<Reco
   const isTrueOrUnknown = (result: QueryResult<boolean>) => !result.known || result.value;
   return {
     ...(isTrueOrUnknown(facts.watchdogStays) ? { '/sys/class/watchdog/watchdog0/nowayout': '1\n' } : {}),
+    ...(isTrueOrUnknown(facts.sdn) ? { '/etc/network/interfaces.d/sdn': '' } : {}),
     ...(isTrueOrUnknown(facts.isLockedDown) ? { '/sys/kernel/security/lockdown': 'none [integrity] confidentiality\n' } : {}),
     ...(isTrueOrUnknown(facts.isKexecOff) ? { '/proc/sys/kernel/kexec_load_disabled': '1\n' } : {}),
     ...Object.fromEntries(
       (facts.unreadyDrivers.known ? facts.unreadyDrivers.value : ['nouveau']).map((name) => [`/sys/module/${name}`, '']),
     ),
   };
+}
+
+/**
+ * Discovery checks a path only if a guest may need it on another node, and never on a standalone node or on a shared storage. Any other path is
+ * assumed to exist where its guest is, because the guest could not start there otherwise.
+ */
+function buildAssumedFiles(
+  name: string,
+  { files = {} }: HostFacts,
+  guests: readonly GuestFacts[],
+  missing: CopyGapReporter,
+): Readonly<Record<string, string>> {
+  const needs = guests.flatMap(({ node, config }) =>
+    (config.known ? (config.value.needs ?? []) : []).filter(
+      ({ path }) => !Object.hasOwn(files, path) && (node === name || path.startsWith('/mnt/pve/')),
+    ),
+  );
+  if (needs.length > 0) missing('whether all devices and files exist that guests need from their own node; they are assumed to');
+  return Object.fromEntries(
+    needs.flatMap(({ path, kind }) => {
+      const present = getSnippetPath(path) ?? path;
+      if (!present.startsWith('/')) return [];
+      return [kind === 'data' || kind === 'declared' ? [`${present}/.keep`, ''] : [present, kind === 'script' ? '#!/bin/sh\n' : '']];
+    }),
+  );
 }
 
 /** Creates the host paths that guests depend on. A folder is represented by a file inside it. */
@@ -205,21 +246,13 @@ function buildRequiredFiles(name: string, { files }: HostFacts, missing: CopyGap
   );
 }
 
-/**
- * Discovery does not reveal how much memory each guest really uses. The node's used memory, minus the host's typical share, is
- * therefore divided among the guests.
- *
- * @returns The share of its configured memory that each guest uses, and the bytes used by everything else.
- */
-export function estimateMemoryUse(memory: MemoryFacts, guestBytes: number): { readonly otherBytes: number; readonly guestShare: number } {
-  const usedBytes = Math.max(0, memory.totalBytes - memory.availableBytes - getReservedArcBytes(memory));
-  const otherBytes = Math.max(usedBytes - guestBytes, Math.min(usedBytes, defaultHostMemoryBytes));
-  return { otherBytes, guestShare: guestBytes === 0 ? 1 : (usedBytes - otherBytes) / guestBytes };
-}
-
-/** The minimum size of the ZFS ARC counts as used memory, and the simulator adds it by itself. */
-function getReservedArcBytes({ totalBytes, cachedBytes }: MemoryFacts): number {
-  return cachedBytes === undefined ? 0 : getMinArcBytes({ memoryBytes: totalBytes });
+/** Only proxmox-boot-tool records when a kernel was pinned, so a pin of uncertain age is one in GRUB's settings. */
+function buildPinSpec(
+  { pinned, expected }: KernelFacts,
+  { kernelPinAge: age }: HostFacts,
+): Pick<NodeSpec, 'pinnedKernel' | 'pinnedForMs' | 'grubDefault'> {
+  if (!pinned) return {};
+  return age?.isCertain === false ? { grubDefault: expected } : { pinnedKernel: expected, ...optionalField('pinnedForMs', age?.ms) };
 }
 
 /** Copies the EFI partitions. Other boot loaders differ only in whether they support a one-time entry. */
@@ -240,9 +273,8 @@ function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefine
   const known = facts.versions.known ? facts.versions.value : undefined;
   const versions = known === undefined ? {} : Object.fromEntries(packagesComparedBetweenNodes.map((name) => [name, known[name] ?? '']));
   const manager = facts.pveVersion.known ? { 'pve-manager': extractPveVersion(facts.pveVersion.value) } : {};
-  const fresh = (pending?.changes ?? []).filter((change) => change.from === undefined).map((change) => [change.name, ''] as const);
   const kexec = facts.fastRestarts?.hasKexec.known === true && facts.fastRestarts.hasKexec.value ? { 'kexec-tools': '1:2.0.29' } : {};
-  return { ...versions, ...manager, ...kexec, ...Object.fromEntries(fresh) };
+  return { ...versions, ...manager, ...kexec, ...(pending === undefined ? {} : listAbsentPackages(pending)) };
 }
 
 /** A Debian kernel next to Proxmox kernels never boots, but the simulator would choose by version alone. */
@@ -250,33 +282,28 @@ function listBootableKernels(installed: readonly string[], expected: string): re
   return /-pve$/.test(expected) ? installed.filter((release) => /-pve$/.test(release)) : installed;
 }
 
-/** The candidate version of a held package is unknown, so a placeholder is used. It is kept back in any case. */
-function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[], missing: CopyGapReporter): readonly PackageSpec[] {
-  const waiting = set.keptBack.filter((kept) => held.includes(kept));
+function buildPendingSpecs(name: string, set: PackageSet, held: readonly string[], missing: CopyGapReporter): readonly PackageSpec[] {
   const others = set.keptBack.filter((kept) => !held.includes(kept));
   if (others.length > 0) missing(`${name}: packages that apt keeps back without a hold (${others.join(', ')})`);
-  return [
-    ...set.changes.map(({ name: change, from, to, origin, namesCves }) => ({
-      name: change,
-      ...(from === undefined ? {} : { from }),
-      to,
-      origin,
-      ...(namesCves === true ? { changelog: placeholderCveIds } : {}),
-      // Kernels are so much larger than other packages that they alone determine the download time.
-      ...(/^(proxmox|pve)-kernel-\d.*-pve/.test(change) ? { bytes: kernelBytes } : {}),
-    })),
-    ...waiting.map((kept) => ({ name: kept, to: 'newer' })),
-    ...buildSkippedPackageSpecs(set),
-  ];
+  return buildPackageSpecs(set, held);
 }
 
-/** Only the number of updates that `upgrade: security` skips is known, so placeholders stand in for them. They are never installed. */
-function buildSkippedPackageSpecs({ skipped }: PackageSet): readonly PackageSpec[] {
-  return Array.from({ length: skipped?.count ?? 0 }, (_, index) => ({
-    name: index === 0 && skipped?.includesKernel === true ? 'proxmox-kernel-0.0.0-1-pve' : `skipped-update-${index + 1}`,
-    from: '1',
-    to: '2',
-  }));
+/** A node's volumes are simulated as one for each system, which is healthy unless the real node's own part has failed. */
+function buildRedundancySpec(systems: readonly RedundantStorageFacts[]): Pick<NodeSpec, 'redundantStorage' | 'redundancyFailed'> {
+  const hasFailed = systems.some(({ system, volumes }) =>
+    valueOrDefault(volumes, []).some(({ members }) =>
+      members.some(({ state, isLocal }) => state === 'failed' && (isLocal === true || system === 'multipath' || system === 'nvme')),
+    ),
+  );
+  return { redundantStorage: systems.map(({ system }) => system), ...(hasFailed ? { redundancyFailed: true } : {}) };
+}
+
+/** Returns the packages that only matter by being installed. */
+function buildOptionalPackages({ unattended, restarts }: HostFacts): Readonly<Record<string, string>> {
+  return {
+    ...(unattended?.known === true && unattended.value ? { 'unattended-upgrades': '2.12' } : {}),
+    ...(restarts === undefined ? {} : { needrestart: '3.11-1' }),
+  };
 }
 
 function optionalField<Key extends string, T>(key: Key, value: T | undefined): { readonly [K in Key]?: T } {

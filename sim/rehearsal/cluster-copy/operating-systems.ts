@@ -1,70 +1,115 @@
-/**
- * Copies the operating systems of guests and other machines from a real cluster's plan: their pending updates and whether they
- * need a restart.
- */
-import {
-  isGuestConfiguredForPatching,
-  findMachineConfigByVmid,
-  listConfiguredMachines,
-  type MachineConfig,
-} from '../../../src/config/machine-settings.ts';
+/** Copies the operating systems of guests and other machines from what was read when the real cluster was planned. */
+import { findMachineConfigByVmid, listConfiguredMachines, type MachineConfig } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
-import { isSkippedAsUpToDate, type MachinePlan, type Plan, type RestartCause } from '../../../src/model/plan/plan.ts';
-import { stripArchitecture } from '../../../src/model/packages/package-set.ts';
-import { getStepKindWithoutStage } from '../../../src/model/plan/step.ts';
-import { specToSelectableGuest } from '../selectable-guest.ts';
-import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
-import { placeholderCveIds } from '../../packages/apt-state.ts';
+import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
+import { emptyPackageSet, stripArchitecture } from '../../../src/model/packages/package-set.ts';
+import type { InspectedSystem, PlanningRecord } from '../../../src/model/plan/planning-record.ts';
+import { defaultKernelByPveMajor } from '../../hosts/node.ts';
+import { buildKernelPackageSpec, getKernelOfPackage } from '../../packages/apt-state.ts';
+import { portsByService } from '../../services/service-ports.ts';
+import type { GuestSpec, OsSpec, MachineSpec, PackageSpec, WorldSpec } from '../../world/spec.ts';
+import { buildPackageSpecs, listAbsentPackages } from './packages.ts';
 
-/** Machines that the plan skips get no operating system, so they are unreachable in the copy too. */
 export function addOperatingSystemsToWorld(
   world: WorldSpec,
-  { machines = [], skippedMachines }: Plan,
-  config: Pick<Config, 'guests' | 'machines'>,
+  { systems, selections }: PlanningRecord,
+  config: Pick<Config, 'machines'>,
 ): WorldSpec {
-  const needsNoUpdate = (title: string): boolean =>
-    skippedMachines.some((skipped) => isSkippedAsUpToDate(skipped) && skipped.subject === title);
+  const patched = new Set(Object.values(selections).flatMap((selection) => selection.patched));
+  // A machine without a turn still matters as a server, but its updates do not.
+  const findSystem = (title: string): InspectedSystem | undefined => {
+    const system = Object.hasOwn(systems, title) ? systems[title] : undefined;
+    return system === undefined || patched.has(title) ? system : { ...system, pending: emptyPackageSet };
+  };
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
-    const [vmid, name] = [Number(id), spec.name ?? ''];
-    if (!isGuestConfiguredForPatching(config, specToSelectableGuest(vmid, spec))) return [id, spec];
-    const machinePlan = machines.find(({ steps }) => steps.some(({ guest }) => guest?.vmid === vmid));
-    if (machinePlan === undefined && !needsNoUpdate(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
-    const inside = buildOsSpec(machinePlan, findMachineConfigByVmid(config, vmid)?.[1].kind);
-    return [id, { ...spec, inside, config: { ...spec.config, ...(spec.kind === 'lxc' ? {} : { agent: '1' }) } }];
+    const vmid = Number(id);
+    const system = findSystem(formatGuestTitle({ kind: spec.kind ?? 'qemu', vmid, name: spec.name ?? '' }));
+    if (system === undefined) return [id, spec];
+    const addresses = [...new Set([...(spec.addresses ?? []), ...system.addresses])];
+    const inside = buildOsSpec(system, findMachineConfigByVmid(config, vmid)?.[1].kind, addresses.slice(1));
+    return [id, { ...spec, ...(addresses.length === 0 ? {} : { addresses }), inside }];
   });
   const others = listConfiguredMachines(config).flatMap(([name, { host, kind }]): readonly (readonly [string, MachineSpec])[] => {
-    const machinePlan = machines.find(({ node }) => node === name);
-    return host === undefined || (machinePlan === undefined && !needsNoUpdate(name))
-      ? []
-      : [[host, { name, ...buildOsSpec(machinePlan, kind) }]];
+    const system = findSystem(name);
+    if (host === undefined || system === undefined) return [];
+    return [
+      [
+        host,
+        {
+          name,
+          ...buildOsSpec(
+            system,
+            kind,
+            system.addresses.filter((address) => address !== host),
+          ),
+        },
+      ],
+    ];
   });
   return { ...world, guests: Object.fromEntries(guests), ...(others.length === 0 ? {} : { machines: Object.fromEntries(others) }) };
 }
 
-/**
- * Builds the operating system of one machine.
- *
- * @param machinePlan The machine's plan, or `undefined` if it is up to date.
- */
-function buildOsSpec(machinePlan: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
-  const stepKinds = machinePlan?.steps.map((step) => getStepKindWithoutStage(step.kind)) ?? [];
-  const isApt = stepKinds.every((word) => !/^(dnf|apk)-/.test(word));
-  const servesFiles = kind !== 'pbs' && stepKinds.includes('close');
-  const hasRestartCause = (wanted: RestartCause['kind'], name: string): boolean =>
-    machinePlan?.restartCauses?.some((cause) => cause.kind === wanted && cause.packages.includes(stripArchitecture(name))) === true;
-  return {
-    ...(kind === 'linux' ? {} : { product: kind }),
-    ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
-    ...(servesFiles ? { services: ['smbd.service'] } : {}),
-    pending: (machinePlan?.set?.changes ?? []).map(({ name, from, to, origin, namesCves }) => ({
-      name,
-      ...(from === undefined ? {} : { from }),
-      to,
-      origin,
-      ...(namesCves === true ? { changelog: placeholderCveIds } : {}),
-      ...(hasRestartCause('unread-changelog', name) ? { changelog: 'unreachable' as const } : {}),
-      ...(hasRestartCause('reboot-request', name) ? { requestsReboot: true } : {}),
-    })),
-    ...(isApt && stepKinds.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
+const systemsByTool = { apt: 'debian', dnf: 'fedora', apk: 'alpine' } as const;
+
+function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | undefined, alsoAt: readonly string[]): OsSpec {
+  const { tool, pending, dueRestart } = system;
+  const [kernel, ...kernels] = system.kernels.flatMap((name) => (name.startsWith('linux-image-') ? (getKernelOfPackage(name) ?? []) : []));
+  // The simulator would give a backup server a Proxmox kernel of its own choice.
+  const defaultKernels = [kernel ?? defaultKernelByPveMajor[9], ...kernels].map(
+    (release) => [buildKernelPackageSpec(release).name, ''] as const,
+  );
+  const lists = {
+    services: [
+      ...new Set([...listServices(system), ...(kind === 'pbs' ? ['proxmox-backup.service', 'proxmox-backup-proxy.service'] : [])]),
+    ],
+    alsoAt,
+    kernels,
+    held: pending.keptBack,
+    removals: pending.removals,
+    // The copy does not know which fixes are in use, so those packages ask for the restart themselves.
+    rebootRequired: [...dueRestart.rebootRequiredBy, ...dueRestart.unusedFixes],
+    installedAfterBoot: dueRestart.changed,
   };
+  return {
+    system: systemsByTool[tool],
+    ...(kind === 'pbs' ? { product: kind, stores: { store: '' } } : kind === 'omv' ? { product: kind } : {}),
+    ...(kernel === undefined ? {} : { kernel }),
+    ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)),
+    pending: buildPackageSpecs(pending, pending.keptBack).map((update) => addPossibleRestartCauses(update, system)),
+    installed: {
+      ...(kind === 'pbs' ? Object.fromEntries(defaultKernels) : {}),
+      ...Object.fromEntries([...system.kernels, ...lists.installedAfterBoot, ...lists.held, ...lists.removals].map((name) => [name, '1'])),
+      ...(system.lacksAgent ? {} : { 'qemu-guest-agent': '1' }),
+      ...(system.isUnattended ? { 'unattended-upgrades': '1' } : {}),
+      ...listAbsentPackages(pending),
+    },
+    ...buildProxyFile(system),
+  };
+}
+
+/** A script that may request a reboot is assumed to do so. */
+function addPossibleRestartCauses(update: PackageSpec, { rebootRequesters, unreadChangelogs = [] }: InspectedSystem): PackageSpec {
+  const isAmong = (names: readonly string[]): boolean => names.map(stripArchitecture).includes(stripArchitecture(update.name));
+  return {
+    ...update,
+    ...(isAmong(unreadChangelogs) ? { changelog: 'unreachable' } : {}),
+    ...(isAmong(rebootRequesters) ? { requestsReboot: true } : {}),
+  };
+}
+
+/** The simulator has no NFS server, and Samba makes a machine a file server just as well. */
+const simulatedPorts: Readonly<Record<number, number>> = { 2049: 445 };
+
+/** Returns a simulated service for each port that the machine offers to others. */
+function listServices({ ports }: InspectedSystem): readonly string[] {
+  const offered = ports.filter((socket) => !/^(127\.|\[?::1\b)/.test(socket)).map((socket) => Number(socket.split(':').at(-1)));
+  return offered.flatMap((port) => {
+    const service = Object.entries(portsByService).find(([, own]) => own === (simulatedPorts[port] ?? port))?.[0];
+    return service === undefined || service === 'ssh.service' || service === 'node_exporter.service' ? [] : [service];
+  });
+}
+
+/** Only the proxy's host is copied, because its URL may contain a password. */
+function buildProxyFile({ proxy }: InspectedSystem): Pick<OsSpec, 'files'> {
+  return URL.canParse(proxy) ? { files: { '/etc/apt/apt.conf.d/proxy': `Acquire::http::Proxy "http://${new URL(proxy).host}";\n` } } : {};
 }

@@ -69,6 +69,7 @@ const nodeSchema = z.strictObject({
   kernel: z.string().optional(),
   kernels: z.array(z.string()).optional(),
   'pinned-kernel': z.string().optional(),
+  'pinned-for': timeSpanSchema.optional(),
   'grub-default': z.string().optional(),
   'block-devices': z.record(z.string(), z.string()).optional(),
   esps: z.array(z.string()).optional(),
@@ -145,6 +146,8 @@ const osSchema = nodeSchema
     'file-systems': true,
     files: true,
     'reboot-required': true,
+    'installed-after-boot': true,
+    removals: true,
   })
   .extend({
     system: z.enum(osNames).optional(),
@@ -327,7 +330,15 @@ export const worldSchemaShape = {
     .optional(),
   alertmanager: z.string().optional(),
   mappings: z
-    .record(z.string(), z.strictObject({ kind: z.enum(['pci', 'usb', 'dir']), nodes: z.array(z.string()), live: z.boolean().optional() }))
+    .record(
+      z.string(),
+      z.strictObject({
+        kind: z.enum(['pci', 'usb', 'dir']),
+        nodes: z.array(z.string()),
+        live: z.boolean().optional(),
+        path: z.string().optional(),
+      }),
+    )
     .optional(),
   networks: z.record(z.string(), z.array(z.string())).optional(),
   rejections: z
@@ -456,6 +467,7 @@ const fieldByYamlKey: Readonly<Record<string, string>> = {
   'shutdown-time': 'shutdownMs',
   'start-time': 'startMs',
   'up-for': 'upForMs',
+  'pinned-for': 'pinnedForMs',
   'answers-after': 'answersAfterMs',
   age: 'ageMs',
   'backup-age': 'backupAgeMs',

@@ -45,6 +45,7 @@ const durationKeys: Readonly<Record<string, string>> = {
   afterMs: 'after',
   answersAfterMs: 'answers-after',
   forMs: 'for',
+  pinnedForMs: 'pinned-for',
   upForMs: 'up-for',
   leftMs: 'left',
   replacedLeftMs: 'replaced-left',

@@ -61,6 +61,7 @@ import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
 import { createLostDrainActions } from './lost-drain-actions.ts';
 import { createRejectionActions } from './rejection-actions.ts';
 import { prepareRollback } from '../../engine/lifecycle/begin-rollback.ts';
+import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
@@ -136,7 +137,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await markUpcomingRunAnnounced(store, startsMs);
       if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.cluster);
     },
-    observe: () => discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), { nodes: [] }),
+    observe: () =>
+      recordPlanning(toReadOnlyRuntime(runtime), (recording) =>
+        discoverClusterAndBuildPlan(recording, { nodes: [], targets: globals.targets }),
+      ),
     startOrResume: async (options) =>
       options.dryRun
         ? performDryRun(

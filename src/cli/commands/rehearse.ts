@@ -7,7 +7,7 @@ import { buildRehearsalJson, formatRehearsalReport } from '../../report/rehearsa
 import type { Terminal } from '../../report/terminal/terminal.ts';
 import { Exit, type ExitCode } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../file-arguments.ts';
-import { collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
+import { addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { rehearsalOutput } from '../json/rehearsal.ts';
@@ -22,8 +22,7 @@ interface RehearseOptions {
 }
 
 export function addRehearseCommand(program: Command, session: CliSession): void {
-  program
-    .command('rehearse')
+  addTargetsArgument(program.command('rehearse'))
     .description('simulate a run on a copy of this cluster, optionally with failures; changes nothing')
     .option('--fail <words>', "inject a failure, such as 'pve2 never-returns'; can be repeated", collectRepeatedOption)
     .addOption(new Option('--every-single-fault', 'repeat the simulation once for every possible fault at every step').conflicts('fail'))
@@ -31,8 +30,11 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     .addOption(new Option('--save <file>', 'save the simulated cluster and its faults as a scenario file').conflicts('scenario'))
     .option('--scenario <file>', 'simulate the scenario in this file instead of this cluster; works on any machine')
     .option('--json', 'print the full result as JSON')
-    .action(async (options: RehearseOptions) => {
+    .action(async (targets: readonly string[], options: RehearseOptions) => {
       const { json, save, scenario } = options;
+      if (scenario !== undefined && targets.length > 0)
+        throw new CommandRefusedError('--scenario takes no targets', '', `write them into ${scenario}, under the key targets`);
+      session.setRunScope({}, targets);
       const report = await runRehearseCommand(session, options);
       const { scenarioText } = report;
       if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report));

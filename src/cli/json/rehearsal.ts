@@ -58,7 +58,11 @@ const turn = object<Rehearsal['turns'][number]>({
   tookMs: [number, 'How long it took.'],
 });
 
-const brokenField = [texts, 'The safety rules that were violated. Each is a bug.', { as: 'violatedInvariants' }] as const;
+const brokenField = [
+  texts,
+  'The safety rules that were violated. Each is a bug, unless the copy has `differences`.',
+  { as: 'violatedInvariants' },
+] as const;
 const guestsDownField = [texts, 'The guests that a power cut stopped.'] as const;
 
 const faultOutcome = object<SingleFaults['outcomes'][number]>({
@@ -87,6 +91,10 @@ export const rehearsalOutput = named(
     takenAtMs: [optional(number), 'When the real cluster was read. It is missing for a scenario file.'],
     beginsAtMs: [optional(number), 'The start of the maintenance window in which the run is simulated.'],
     missing: [texts, 'How the simulated cluster differs from the real one.', { as: 'limitations' }],
+    differences: [
+      texts,
+      'The limitations that change a finding, the plan or a dependency. If there are any, a real run may go differently.',
+    ],
     plan: [plan, 'The plan.'],
     findings: findingsField,
     end: [end, 'How the run ended.'],

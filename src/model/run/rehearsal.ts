@@ -100,8 +100,10 @@ export interface RehearsalReport {
   readonly takenAtMs?: number;
   /** The start of the next maintenance window. It is set if the simulated run begins at that time. */
   readonly beginsAtMs?: number;
-  /** How the simulated cluster differs from the real one. */
+  /** What the simulated cluster leaves out or assumes. */
   readonly missing: readonly string[];
+  /** The findings, plan entries and dependencies that only the real cluster or only its copy has. If there are any, the result proves nothing. */
+  readonly differences: readonly string[];
   readonly plan: Plan;
   readonly rehearsed: RehearsalResult;
   /** The differences between the result and what the scenario expects. */

@@ -8,7 +8,7 @@ import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, Re
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
-import { formatFaultInjectionResults, type RehearsalTextOptions } from './single-faults.ts';
+import { formatFaultInjectionResults, inconclusiveVerdict, type RehearsalTextOptions } from './single-faults.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
@@ -21,7 +21,14 @@ export function formatRehearsalReport(report: RehearsalReport, options: Rehearsa
     ...formatHeader(report, options.width, colourize),
     ...formatLog(rehearsed.acts, colourize),
     ...formatTurnTable(rehearsed, options.width),
-    ...(singleFaults === undefined ? [] : ['', ...formatFaultInjectionResults(singleFaults, options).trimEnd().split('\n')]),
+    ...(singleFaults === undefined
+      ? []
+      : [
+          '',
+          ...formatFaultInjectionResults(singleFaults, options, report.differences.length === 0)
+            .trimEnd()
+            .split('\n'),
+        ]),
     '',
     ...formatConclusion(report, options, colourize),
     '',
@@ -104,14 +111,25 @@ function formatTurnTable({ turns, margins }: RehearsalResult, width: number): re
   ];
 }
 
+const copyDiffersWarning = 'The copy differs from the cluster, so a real run may go differently';
+const maxDifferences = 10;
+
 function formatConclusion(
-  { rehearsed, problems }: RehearsalReport,
+  { rehearsed, problems, differences }: RehearsalReport,
   options: TextOutputOptions,
   colourize: TextColourizer,
 ): readonly string[] {
   const { width } = options;
+  const isFaithful = differences.length === 0;
   return [
-    ...formatOutcome(rehearsed, options, colourize),
+    ...(isFaithful
+      ? []
+      : [
+          ...wrapWithIndent('', colourize('yellow', `${copyDiffersWarning}:`), width),
+          ...differences.slice(0, maxDifferences).flatMap((text) => wrapWithIndent('  ', text, width)),
+          ...(differences.length > maxDifferences ? [`  and ${differences.length - maxDifferences} more; --json lists them all`] : []),
+        ]),
+    ...formatOutcome(rehearsed, options, colourize, isFaithful),
     ...rehearsed.notInjected.flatMap((text) => wrapWithIndent(colourize('yellow', 'fault not triggered: '), text, width)),
     ...(problems.length === 0
       ? []
@@ -122,25 +140,48 @@ function formatConclusion(
     ...(rehearsed.broken.length === 0
       ? []
       : [
-          colourize(
-            'red',
-            `SAFETY VIOLATION: ${pluralize(rehearsed.broken.length, 'invariant')} broken. This is a bug in proxroll. Do not start a run, and please report it.`,
-          ),
+          ...(isFaithful
+            ? [
+                colourize(
+                  'red',
+                  `SAFETY VIOLATION: ${pluralize(rehearsed.broken.length, 'invariant')} broken. This is a bug in proxroll. Do not start a run, and please report it.`,
+                ),
+              ]
+            : wrapWithIndent(
+                '',
+                colourize(
+                  'yellow',
+                  `The run on the copy broke ${pluralize(rehearsed.broken.length, 'safety rule')}. ${inconclusiveVerdict}`,
+                ),
+                width,
+              )),
           ...rehearsed.broken.flatMap((text) => wrapWithIndent('  ', text, width)),
         ]),
   ];
 }
 
 /** Returns the outcome and the list of guests that stop with their node, as unwrapped paragraphs. */
-export function summarizeRehearsalOutcome({ rehearsed }: Pick<RehearsalReport, 'rehearsed'>): readonly string[] {
+export function summarizeRehearsalOutcome({
+  rehearsed,
+  differences,
+}: Pick<RehearsalReport, 'rehearsed' | 'differences'>): readonly string[] {
   const { guestsDown } = rehearsed;
+  const isFaithful = differences.length === 0;
   return [
-    ...formatOutcome(rehearsed, { width: Number.POSITIVE_INFINITY, colour: false }, createColourizer(false)).map((line) => line.trim()),
+    ...(isFaithful ? [] : [`${copyDiffersWarning}; for details: proxroll rehearse`]),
+    ...formatOutcome(rehearsed, { width: Number.POSITIVE_INFINITY, colour: false }, createColourizer(false), isFaithful).map((line) =>
+      line.trim(),
+    ),
     ...(guestsDown.length === 0 ? [] : [`guests that stop: ${guestsDown.join(', ')}`]),
   ];
 }
 
-function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOptions, colourize: TextColourizer): readonly string[] {
+function formatOutcome(
+  { end, tookMs }: RehearsalResult,
+  options: TextOutputOptions,
+  colourize: TextColourizer,
+  isFaithful: boolean,
+): readonly string[] {
   const { width } = options;
   const after = formatDuration(tookMs);
   const inRed = (text: string) => wrapWithIndent('', colourize('red', text), width);
@@ -173,7 +214,11 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
         '  next: fix the error, then run: proxroll resume',
       ];
     case 'stuck':
-      return inRed(`The run hangs, which is a bug in proxroll: ${end.why}`);
+      return inRed(
+        isFaithful
+          ? `The run hangs, which is a bug in proxroll: ${end.why}`
+          : `The run on the copy hangs: ${end.why}. ${inconclusiveVerdict}`,
+      );
     default:
       return end satisfies never;
   }
@@ -187,5 +232,5 @@ function formatElapsed(ms: number): string {
 
 /** Builds the output of `proxroll rehearse --json`. */
 export function buildRehearsalJson({ rehearsed, singleFaults, scenarioText: _saved, ...report }: RehearsalReport) {
-  return { ...report, ...rehearsed, ...omitUndefined({ singleFaults }) };
+  return { ...report, missing: [...report.missing, ...report.differences], ...rehearsed, ...omitUndefined({ singleFaults }) };
 }

@@ -27,10 +27,15 @@ export interface RehearsalTextOptions extends TextOutputOptions {
   readonly scenario?: string;
 }
 
-/** Formats the table of faults and its summary. The text ends with a newline. */
+/**
+ * Formats the table of faults and its summary. The text ends with a newline.
+ *
+ * @param isFaithful False if the copy is known to differ from the cluster.
+ */
 export function formatFaultInjectionResults(
   { outcomes, sampled, unreached }: FaultInjectionResults,
   { width, colour, scenario }: RehearsalTextOptions,
+  isFaithful = true,
 ): string {
   const colourize = createColourizer(colour);
   const rows = buildFaultRows(outcomes);
@@ -65,12 +70,21 @@ export function formatFaultInjectionResults(
           width,
         )),
     '',
-    ...formatLosses(outcomes, width, colourize),
+    ...formatLosses(outcomes, width, colourize, isFaithful),
     '',
   ].join('\n');
 }
 
-function formatLosses(outcomes: readonly InjectedFaultOutcome[], width: number, colourize: TextColourizer): readonly string[] {
+/** A copy that lacks a fact makes a correct run look wrong, so its result must not be held against the plan. */
+export const inconclusiveVerdict =
+  'That proves nothing about a real run, because the copy differs from the cluster. Please report the differences.';
+
+function formatLosses(
+  outcomes: readonly InjectedFaultOutcome[],
+  width: number,
+  colourize: TextColourizer,
+  isFaithful: boolean,
+): readonly string[] {
   const broken = outcomes.filter((outcome) => outcome.broken.length > 0);
   const stuck = outcomes.filter((outcome) => outcome.end.kind === 'stuck');
   const down = outcomes.filter((outcome) => outcome.guestsDown.length > 0);
@@ -84,6 +98,15 @@ function formatLosses(outcomes: readonly InjectedFaultOutcome[], width: number, 
         );
   if (broken.length + stuck.length === 0)
     return [...interrupted, colourize('green', 'proxroll itself causes no damage in any of these cases.')];
+  if (!isFaithful) {
+    const failed = [...new Set([...broken, ...stuck])];
+    const verdict = `The run on the copy hangs or breaks a safety rule in ${failed.length} of the simulated failures. ${inconclusiveVerdict}`;
+    return [
+      ...interrupted,
+      ...wrapWithIndent('', colourize('yellow', verdict), width),
+      ...failed.flatMap(({ words, broken: texts }) => wrapWithIndent(`  '${words}': `, texts.join('; ') || 'hangs', width)),
+    ];
+  }
   return [
     ...interrupted,
     ...(broken.length === 0

@@ -140,6 +140,9 @@ export function createOsPatchingStage(
     plan: async (runtime, cluster) => {
       const { machines, skippedMachines } = selectForRun(runtime, cluster);
       const inspected = await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, runtime)));
+      for (const { machine, inspection } of inspected)
+        if (inspection.kind === 'patchable')
+          runtime.onSystemInspected?.(machine.title, { ...inspection, addresses: inspection.identity.addresses });
       const plan = await planStage(name, inspected, cluster, runtime, steps, getSpecifics);
       return skipGuestsOnFullPools({ ...plan, skippedMachines: [...skippedMachines, ...plan.skippedMachines] }, cluster, runtime);
     },

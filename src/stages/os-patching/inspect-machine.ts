@@ -54,6 +54,7 @@ import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type Q
 import { listRestartReasons } from '../../model/restart-need.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../../engine/cves/unused-fixes.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
+import type { DueRestartFacts } from '../../model/plan/planning-record.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
@@ -86,6 +87,7 @@ export type MachineInspection =
       readonly tool: 'apt' | NonAptDistribution['tool'];
       readonly pending: PackageSet;
       readonly restart: QueryResult<readonly string[]>;
+      readonly dueRestart: DueRestartFacts;
       /** The installed packages that contain a kernel. */
       readonly kernels: readonly string[];
       /** The installed packages whose script may request a reboot. */
@@ -234,7 +236,7 @@ async function inspectReachableMachine(
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
     return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
-  const { pending, available, kernels } = facts.value;
+  const { pending, available, kernels, rebootRequiredBy, changed } = facts.value;
   const unusedFixes = await readUnusedSecurityFixes({ shell: ports.shell, host }, ports.store, {
     ...trackPendingUpdates(available.changes),
     readFacts: nonApt?.readPackagesInUse,
@@ -257,6 +259,7 @@ async function inspectReachableMachine(
     tool: nonApt?.tool ?? 'apt',
     pending,
     restart,
+    dueRestart: { rebootRequiredBy, changed, unusedFixes: valueOrDefault(unusedFixes, []) },
     observed,
     kernels,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.

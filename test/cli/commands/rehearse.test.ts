@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PlanResult } from '../../../src/cli/interfaces.ts';
 import { formatRehearsalProgress, RehearsalProgressPrinter } from '../../../src/cli/commands/rehearse.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { RehearsalProgress } from '../../../src/model/run/rehearsal.ts';
@@ -12,7 +11,7 @@ import { runFakeCli, type FakeCliOptions } from '../fake-environment.ts';
 function cluster(world: WorldSpec): FakeCliOptions {
   return {
     columns: 100,
-    actions: { observe: (): Promise<PlanResult> => planSimulatedCluster({ world, ownNode: 'pve1' }, configSchema.parse({})) },
+    actions: { observe: () => planSimulatedCluster({ world, ownNode: 'pve1' }, configSchema.parse({})) },
   };
 }
 

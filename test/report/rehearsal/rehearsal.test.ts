@@ -44,6 +44,7 @@ function report(differs: Partial<RehearsalReport> = {}): RehearsalReport {
     ],
     plan,
     rehearsed,
+    differences: [],
     problems: [],
     ...differs,
   };
@@ -53,6 +54,20 @@ function report(differs: Partial<RehearsalReport> = {}): RehearsalReport {
 function lines(text: string): string {
   return text.replace(/^\n/, '').replaceAll(/^ {4}/gm, '').replace(/ +$/, '');
 }
+
+test('does not blame the plan for what goes wrong on a copy that differs from the cluster', () => {
+  const differences = ['only on the cluster: vm 101 (nas) provides storage tank'];
+  const broken = ['invariant 23: vm 116 lost access to storage'];
+  const outcome = { words: 'pve2 down', who: 'a node', fault: 'fails', injection: '', node: 'pve2', step: 'drain', guestsDown: [] };
+  const singleFaults = { outcomes: [{ ...outcome, broken, end: { kind: 'finished' } } as const], sampled: [], unreached: [] };
+  const text = formatRehearsalReport(
+    report({ differences, singleFaults, rehearsed: { ...rehearsed, broken, end: { kind: 'stuck', why: 'no timer is left' } } }),
+    { width: 300, colour: false },
+  );
+  assert.match(text, /\nThe copy differs from the cluster, so a real run may go differently:\n {2}only on the cluster: vm 101 \(nas\)/);
+  assert.match(text, /\nThe run on the copy broke 1 safety rule\. That proves nothing about a real run.*\n {2}invariant 23: vm 116/);
+  assert.doesNotMatch(text, /SAFETY VIOLATION|Do not start a run|bug in proxroll/);
+});
 
 test('shows what is not simulated, the transcript with margins, the node order and the outcome', () => {
   assert.equal(

@@ -6,7 +6,8 @@ import { buildClusterCopy } from '../../../sim/rehearsal/cluster-copy/cluster.ts
 import { simulateRun } from '../../../sim/rehearsal/simulated-run.ts';
 import type { Scenario } from '../../../sim/scenario/scenario.ts';
 import { GiB, type NodeSpec, type WorldSpec } from '../../../sim/world/spec.ts';
-import { planSimulatedCluster, listCopyDifferences } from '../../../sim/rehearsal/compare-plans.ts';
+import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
+import { listCopyDifferences } from '../../../sim/rehearsal/copy-differences.ts';
 import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
 import { config, guest, ha, hostFacts, node, quorum, cluster, service, clusterState, storage, volume } from '../../builders.ts';
 

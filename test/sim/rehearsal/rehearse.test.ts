@@ -104,11 +104,11 @@ test('saves a rehearsal ended by a maintenance window with the outcome of its re
 
 test('saves a blocked rehearsal with the outcome of its replay, which lacks the blocker', async () => {
   const policy = config({ windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
-  const { cluster, plan } = await planSimulatedCluster({ world: threeNodeWorld, ownNode: 'pve1', startMs: seenAtMs }, policy);
+  const { cluster, plan, record } = await planSimulatedCluster({ world: threeNodeWorld, ownNode: 'pve1', startMs: seenAtMs }, policy);
   const backup = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: seenAtMs / 1000 - 60 };
   const busy = { ...cluster, tasks: { known: true, value: [backup] } } as const;
   const setup = await prepareClusterRehearsal(
-    { cluster: busy, findings: runPreflightChecks(busy, policy, { when: 'start' }), plan },
+    { cluster: busy, findings: runPreflightChecks(busy, policy, { when: 'start' }), plan, record },
     policy,
     0,
   );

@@ -1,0 +1,94 @@
+/** Copies what earlier runs have stored and what the checks read again: rejected versions, failed kernels and the waits for new ones. */
+import type { Config } from '../../../src/config/schema.ts';
+import type { LeadNodeRecord } from '../../../src/gates/lead-node.ts';
+import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
+import type { HostFacts } from '../../../src/model/cluster/node.ts';
+import { updateTrialsPath } from '../../../src/model/cluster/update-trials.ts';
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
+import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
+import { valueOrDefault } from '../../../src/model/query-result.ts';
+import type { NodeSpec, WorldSpec } from '../../world/spec.ts';
+
+type StateFile = readonly [path: string, content: object];
+type KernelWaitSettings = Pick<Config, 'lead_days' | 'new_kernel_series_days'>;
+
+const dayMs = 86_400_000;
+
+export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, config: KernelWaitSettings): WorldSpec {
+  const { updateTrials } = cluster;
+  const trials: readonly StateFile[] = updateTrials === undefined ? [] : [[updateTrialsPath, updateTrials.known ? updateTrials.value : {}]];
+  const records = [...trials, ...buildLeadNodeFiles(cluster, config)];
+  const files = [...records, ...buildFirstSeenFiles(cluster, config)];
+  // These records refer to the boot in which a kernel was tried.
+  const nodes = Object.entries(world.nodes).map(([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)) }] as const);
+  return {
+    ...world,
+    ...(records.length === 0 ? {} : { nodes: Object.fromEntries(nodes) }),
+    ...buildRejectionSpecs(cluster),
+    ...(files.length === 0 ? {} : { stateFiles: Object.fromEntries(files.map(([path, content]) => [path, JSON.stringify(content)])) }),
+  };
+}
+
+function findHostFacts({ nodes }: ClusterState, node: string | undefined): HostFacts | undefined {
+  const host = nodes.find(({ name }) => name === node)?.host;
+  return host?.answered === true ? host.facts : undefined;
+}
+
+function getBoot(facts: HostFacts | undefined): Pick<NodeSpec, 'bootId' | 'upForMs'> {
+  return facts?.bootId.known === true && facts.uptimeS.known
+    ? { bootId: facts.bootId.value, upForMs: Math.round(facts.uptimeS.value * 1000) }
+    : {};
+}
+
+/** Who has rejected a version decides nothing, so the copy leaves it out. */
+function buildRejectionSpecs({ rejections }: ClusterState): Pick<WorldSpec, 'rejections'> {
+  if (rejections === undefined) return {};
+  if (!rejections.known) return { rejections: 'damaged' };
+  return {
+    rejections: rejections.value.map(({ package: name, version, reason, machine }) => ({
+      package: name,
+      version,
+      reason,
+      ...omitUndefined({ machine }),
+    })),
+  };
+}
+
+/** Builds a record from which the lead node's trial is judged as it was on the real cluster. */
+function buildLeadNodeFiles(cluster: ClusterState, { lead_days: days }: KernelWaitSettings): readonly StateFile[] {
+  const { leadNodeTrial: trial, kernelDecisions: { lead } = {} } = cluster;
+  const facts = findHostFacts(cluster, lead?.node);
+  const { bootId, upForMs = 0 } = getBoot(facts);
+  if (lead === undefined || trial === undefined || trial.state === 'unknown' || facts === undefined || bootId === undefined) return [];
+  const newErrors = trial.state === 'failed' ? trial.errors : [];
+  const record: LeadNodeRecord = {
+    kernel: trial.kernel,
+    bootId,
+    startUptimeMs: trial.state === 'failed' ? 0 : upForMs - trial.ranMs,
+    hasRebooted: trial.state !== 'failed' && trial.hasRebooted,
+    knownErrors: valueOrDefault<readonly string[], []>(facts.kernelErrors, []).filter((error) => !newErrors.includes(error)),
+    newErrors,
+    cleanRuns: lead.passedKernel === undefined ? [] : [{ kernel: lead.passedKernel, days }],
+  };
+  return [[`lead-nodes/${lead.node}.json`, record]];
+}
+
+/** Nothing but proxroll's own record says how long a kernel series has been offered, or a kernel has been chosen in GRUB. */
+function buildFirstSeenFiles(
+  { nodes, takenAtMs }: ClusterState,
+  { new_kernel_series_days: waitDays }: KernelWaitSettings,
+): readonly StateFile[] {
+  const buildFile = (name: string, ageMs: number): readonly StateFile[] =>
+    ageMs > 0 ? [[`first-seen/${name}.json`, { ageMs, atMs: takenAtMs }]] : [];
+  return nodes.flatMap(({ name, host }) => {
+    if (!host.answered) return [];
+    const { pending, kernel, kernelPinAge } = host.facts;
+    const series = valueOrDefault(pending, emptyPackageSet).kernelSeries;
+    return [
+      ...(series === undefined ? [] : buildFile(`kernel-series-${series.to}`, (waitDays - series.remainingDays) * dayMs)),
+      ...(kernel.known && kernelPinAge?.isCertain === false
+        ? buildFile(encodeURIComponent(`pin-${name}-${kernel.value.expected}`), kernelPinAge.ms)
+        : []),
+    ];
+  });
+}

@@ -1,0 +1,46 @@
+/** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
+import type { PackageSet } from '../packages/package-set.ts';
+import type { SkippedMachine } from './plan.ts';
+
+export interface PlanningRecord {
+  /** The operating systems that could be patched, by the title of their guest or machine. */
+  readonly systems: Readonly<Record<string, InspectedSystem>>;
+  /** What each stage has decided, by its name. */
+  readonly selections: Readonly<Record<string, StageSelection>>;
+}
+
+export interface InspectedSystem {
+  readonly tool: 'apt' | 'dnf' | 'apk';
+  readonly pending: PackageSet;
+  /** What calls for a restart even before any update. */
+  readonly dueRestart: DueRestartFacts;
+  /** The installed packages that contain a kernel. */
+  readonly kernels: readonly string[];
+  /** The installed packages whose script may request a reboot. */
+  readonly rebootRequesters: readonly string[];
+  /** The pending packages whose changelog could not be fetched. */
+  readonly unreadChangelogs?: readonly string[];
+  readonly addresses: readonly string[];
+  /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
+  readonly ports: readonly string[];
+  /** The proxy URL that apt uses, or empty if there is none. It may contain a password. */
+  readonly proxy: string;
+  readonly lacksAgent: boolean;
+  readonly isUnattended: boolean;
+}
+
+/** Each field lists packages. */
+export interface DueRestartFacts {
+  /** They have created `/run/reboot-required`. */
+  readonly rebootRequiredBy: readonly string[];
+  /** They were installed since the last boot. */
+  readonly changed: readonly string[];
+  /** They have a security fix that is not in use. */
+  readonly unusedFixes: readonly string[];
+}
+
+export interface StageSelection {
+  /** The titles of the machines that get a turn, in order. */
+  readonly patched: readonly string[];
+  readonly skipped: readonly SkippedMachine[];
+}
