@@ -22,65 +22,67 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help           show this help
 
     Patch the cluster:
-      updates [name]     show the pending updates of every node, guest and machine,
-                         worst first
-      plan [target...]   show what a run would do, what it would skip, and why
-      run [target...]    show the plan, ask for confirmation, then start the run and
-                         show its progress
-      status             show the current run, or the result of the last one
-      pause              pause the run after the current step
-      resume             continue a paused or interrupted run, and watch it
-      cancel             end the active or paused run, and undo its temporary
-                         changes
-      history [run]      list, show or compare past runs
-      config             check or show the configuration
+      updates [name]        show the pending updates of every node, guest and
+                            machine, worst first
+      plan [target...]      show what a run would do, what it would skip, and why
+      run [target...]       show the plan, ask for confirmation, then start the run
+                            and show its progress
+      status                show the current run, or the result of the last one
+      pause                 pause the run after the current step
+      resume                continue a paused or interrupted run, and watch it
+      cancel                end the active or paused run, and undo its temporary
+                            changes
+      history [run]         list, show or compare past runs
+      config                check or show the configuration
 
     Work on a node, or skip it:
-      drain <node>       empty a node, so that you can work on it or power it off
-      undrain <node>     verify a drained node, and bring its guests back
-      hold [node]        exclude a node from runs until you release it
-      unhold [node]      release a node that was put on hold
+      drain <node>          empty a node, so that you can work on it or power it off
+      undrain <node>        verify a drained node, and bring its guests back
+      hold [node]           exclude a node from runs until you release it
+      unhold [node]         release a node that was put on hold
 
     When an update is bad:
-      rollback <node>    return a node to its previous kernel, and reject the bad
-                         one
-      reject [package]   keep a version of a package off all machines, or list the
-                         rejected ones
+      rollback <node>       return a node to its previous kernel, and reject the bad
+                            one
+      reject [package]      keep a version of a package off all machines, or list
+                            the rejected ones
 
     Before a run:
-      check [target...]  check whether a run can start, and list any problems that
-                         prevent it
-      why-not [name]     explain why a node or guest is skipped, and how to fix it
-      explain [code]     explain a check, pause or exit code, and how to fix the
-                         problem
-      approve [digest]   approve a plan for the next scheduled run
+      check [target...]     check whether a run can start, and list any problems
+                            that prevent it
+      why-not [name]        explain why a node or guest is skipped, and how to fix
+                            it
+      explain [code]        explain a check, pause or exit code, and how to fix the
+                            problem
+      approve [digest]      approve a plan for the next scheduled run
 
     During and after a run:
-      web                watch and control runs in a browser
-      changes            list the temporary changes that a run has made, and how to
-                         undo them manually
-      report [run]       show what a run did on each machine (default: the latest
-                         run)
-      bundle <run>       archive a run for a bug report, with names, addresses and
-                         secrets removed
+      web                   watch and control runs in a browser
+      changes               list the temporary changes that a run has made, and how
+                            to undo them manually
+      report [run]          show what a run did on each machine (default: the latest
+                            run)
+      bundle <run>          archive a run for a bug report, with names, addresses
+                            and secrets removed
 
     Set up guests, other machines and monitoring:
-      guests [vmid...]   list guests and their pending updates, and print the
-                         configuration lines that enable patching
-      devices [name]     list UniFi devices, and print the configuration lines that
-                         enable updates
-      key                print the public ssh key for machines outside the cluster
-      trust <machine>    show a machine's ssh host key, or a controller's
-                         certificate, and trust it once you confirm
-      notify             test the notifications, or send the plan of the next run
-      metrics            inspect the nodes and print metrics for Prometheus
-      service            install or remove the systemd units, if proxroll was
-                         installed with npm
+      guests [vmid...]      list guests and their pending updates, and print the
+                            configuration lines that enable patching
+      devices [name]        list UniFi devices, and print the configuration lines
+                            that enable updates
+      key                   print the public ssh key for machines outside the
+                            cluster
+      trust <machine>       show a machine's ssh host key, or a controller's
+                            certificate, and trust it once you confirm
+      notify                test the notifications, or send the plan of the next run
+      metrics               inspect the nodes and print metrics for Prometheus
+      service               install or remove the systemd units, if proxroll was
+                            installed with npm
 
     Try it without risk:
-      demo               watch a run on a simulated five-node cluster
-      rehearse           simulate a run on a copy of this cluster, optionally with
-                         failures; changes nothing
+      demo                  watch a run on a simulated five-node cluster
+      rehearse [target...]  simulate a run on a copy of this cluster, optionally
+                            with failures; changes nothing
 
     Exit codes: 0 ok, 1 bug, 2 usage, 3 blocked, 4 paused, 5 busy, 6 incomplete.
     More: proxroll help COMMAND, man proxroll
