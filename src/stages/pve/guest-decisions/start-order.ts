@@ -54,6 +54,7 @@ export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly Gues
  */
 function createStartOrder(all: readonly GuestFacts[], cluster: ClusterState): (first: GuestFacts, second: GuestFacts) => boolean {
   // Few guests serve storage, and finding them once keeps each comparison independent of the number of guests.
+  // Stryker disable next-line MethodExpression: the filter only saves time, because no guest depends on one that serves nothing.
   const servers = all.filter((guest) => listStoragesProvidedByMachine(guestToMachineIdentity(guest), cluster).length > 0);
   return (first, second) => {
     const deeperBy = getStorageDependencyDepth(second, servers, cluster) - getStorageDependencyDepth(first, servers, cluster);
