@@ -10,7 +10,7 @@ import type {
   SimulatedNodePatchTiming,
 } from '../../src/model/run/rehearsal.ts';
 import { isEmptyPlan } from '../../src/model/plan/plan.ts';
-import { isRedundantLogEvent, formatRunEvent } from '../../src/logging/run-log.ts';
+import { formatFindingLogLines, isRedundantLogEvent, formatRunEvent } from '../../src/logging/run-log.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
 import type { RunExecutionResult } from '../../src/engine/lifecycle/execute-run.ts';
 import type { RunEventListener } from '../../src/engine/run-context.ts';
@@ -100,6 +100,8 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
             onEvent,
             onFindings: (found) => {
               if (state === undefined) findings = found;
+              // The simulated operator reads the blockers in the log.
+              for (const { text } of formatFindingLogLines(found.filter(isBlockingFinding))) processContext.say(text);
             },
           });
         })
