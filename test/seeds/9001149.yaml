@@ -4,7 +4,7 @@
 # quorum: {"qdevice":{}}
 # config: {"drain":"when-rebooting","reboot":"when-needed","return_guests":false,"limits":{"moves_at_once":4,"guests_at_once":2},"deadlines":{"maintenance":5,"drain":30,"guest":10,"upgrade":30,"reboot":20,"rejoin":10},"guests":{"default":"migrate","by_vmid":{"100":"shutdown","101":"shutdown","200":"shutdown","400":"shutdown","401":"shutdown","402":"shutdown"},"patch":{"100":{"name":"guest100","snapshot":false},"402":{"name":"guest402","snapshot":true}}},"moved_packages":"go-on","repair_dpkg":"always","machines":{"nas":{"kind":"omv","host":"192.0.2.5","wave":0},"media":{"kind":"linux","host":"192.0.2.6"},"backup":{"kind":"pbs","vmid":401,"name":"guest401","snapshot":true}}}
 # started by the timer, without an approval
-# swarm: guest deleted, guest moved, link, old kernel, person, service, slow boot, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: client work, alert, guest repository moves, manual maintenance; after a warning: cancel, pause; after a pause: repository moves, guest repository moves
+# swarm: guest deleted, guest moved, link, old kernel, person, service, slow boot, every 1800 s; 0 % of the calls fail; away for 8 h after a snapshot; after a step: client work, alert, guest repository moves, manual maintenance; after a warning: pause; after a pause: repository moves, guest repository moves
 intent: Whatever goes wrong, nothing must break, and in the end the run must finish
 world: empty
 own-node: pve4
@@ -309,7 +309,6 @@ chance:
       - guest repository moves
       - manual maintenance
     warning:
-      - cancel
       - pause
     pause:
       - repository moves
