@@ -1,5 +1,5 @@
 /** Reads from the world's log what a run has done to guests, nodes and packages. */
-import type { WorldLogEntry } from '../../world/events.ts';
+import { getFaultEffect, type WorldLogEntry } from '../../world/events.ts';
 import { findPendingHaMoveRequest } from '../ha-requests.ts';
 import { listPackagesChangedBy, wasShutDownByOperator, type RunHistory } from '../history.ts';
 import { findStopsByOperator } from '../operator-stops.ts';
@@ -51,6 +51,9 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
   const happened = new Set<string>();
   const downAtStart = new Set<string>();
   for (const { event, index } of facts.slice(0, span.to)) {
+    // A guest that is deleted stops running without a `guest.stopped` event.
+    const deleted = index < span.from ? undefined : getFaultEffect(event, 'deletes-guest')?.vmid;
+    if (deleted !== undefined) happened.add(`${record.world.spec.guests?.[deleted]?.kind === 'lxc' ? 'ct' : 'vm'} ${deleted}`);
     if (event.type !== 'guest.stopped' && event.type !== 'guest.runs') continue;
     const { vmid } = event;
     const guest = event.title.replace(/ \(.*/, '');
