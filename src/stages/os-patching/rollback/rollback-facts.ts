@@ -7,11 +7,13 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { measureAge, type Age } from '../../../model/time/age.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { getRestartStatus } from '../../../engine/journal/machine-changes.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
+import { getRunSnapshotName, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
 import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 
@@ -80,7 +82,7 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
  * back to it and for deleting it.
  */
 export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext): readonly string[] {
-  const name = getRollbackSnapshotName(step, context);
+  const name = getRollbackSnapshotName(step, context) ?? findSnapshotOfEarlierRun(step, context);
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
@@ -105,8 +107,14 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   ];
 }
 
+/** A guest that fails at a restart which an earlier run has left may be broken by the upgrade of that run. */
+function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunContext): string | undefined {
+  if (getRestartStatus(node, context.state()) === 'waiting') return undefined;
+  const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest?.vmid)?.config;
+  return config?.known === true ? config.value.snapshots?.filter(isProxrollSnapshot).at(-1) : undefined;
+}
+
 function describeAge(step: MachineStep, name: string, context: RunContext): string {
-  // proxroll 0.3.0 and older reused a snapshot from an earlier run, so the name may not belong to this run.
   if (name !== getRunSnapshotName(context.state().run)) return 'from an earlier run';
   const { ms, isCertain } = getSnapshotAge(step, context) ?? { ms: 0, isCertain: false };
   if (!isCertain) return `probably ${formatDuration(ms)} old, which is too uncertain for an automatic rollback`;
