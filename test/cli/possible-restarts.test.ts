@@ -178,3 +178,30 @@ test('names all interrupted guests in a mail, and shortens the list for chat ser
   assert.match(full ?? '', /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
   assert.match(short ?? '', /ct 112 \(app\) and 1 more for several minutes$/);
 });
+
+test('says that a guest may restart twice if its node stops it too', async () => {
+  const config = `guests.policy.all: shutdown\n${patchShop}`;
+  const readNote = async (update: PackageSpec) => {
+    const program = await createProgram({ pending: [update] }, config, { newKernel: '6.17.4-2-pve' });
+    return /may restart twice.*upgrade\)/.exec((await program.calls(['plan'])).out.replaceAll(/\s+/g, ' '))?.[0];
+  };
+  assert.equal(await readNote(securityFix), 'may restart twice (when its node reboots and after its own upgrade)');
+  assert.equal(await readNote(plainUpdate), undefined);
+});
+
+test('names the snapshot that a cancelled run has kept if the guest fails at the restart that was left', async () => {
+  const inside = { pending: [securityFix], services: ['nginx.service'], losesServices: ['nginx.service'] };
+  const program = await createProgram(inside, 'guests.patch: { shop: { snapshot: true } }');
+  program.startsInBackground();
+  await program.clock.drive(
+    new Promise<void>((resolve) => {
+      program.onRunEvent = (event) => (event.type === 'step.started' && event.step.endsWith('/upgrade') ? resolve() : undefined);
+    }),
+  );
+  await program.calls(['cancel']);
+  await program.ends();
+  const [snapshot = assert.fail('the cancelled run must keep its snapshot')] = program.world.guest(110).snapshots;
+  assert.equal((await program.calls(['run', '--reboot-only', '--stage', 'guests', '--yes'])).exit, 6);
+  const status = (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  assert.match(status, new RegExp(`snapshot ${snapshot} was kept \\(from an earlier run\\).* pct rollback 110 ${snapshot}`));
+});

@@ -7,6 +7,7 @@
  */
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { MachinePlan, Plan, SkippedMachine } from '../../model/plan/plan.ts';
+import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
@@ -95,20 +96,16 @@ const notesByTurn = {
   split: 'patched before the nodes, because patching its node restarts it anyway',
   splitUnderHa:
     'patched before the nodes; only the HA manager restarts this guest, so proxroll checks after the nodes are patched whether it was restarted',
+  possible: 'may restart twice (when its node reboots and after its own upgrade)',
 } as const;
 
 function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, EvacuationMethod>): MachinePlan {
   const { restart, getsWithNode, mayRollBack: _, precheck, ...machinePlan } = planned;
   const guest = machinePlan.steps[0]?.guest;
   const method = guest === undefined ? undefined : methods.get(guest.vmid);
-  if (
-    restart === undefined ||
-    precheck === undefined ||
-    guest === undefined ||
-    method === undefined ||
-    !evacuationRestartsGuest(method, guest.kind)
-  )
-    return machinePlan;
+  if (guest === undefined || method === undefined || !evacuationRestartsGuest(method, guest.kind)) return machinePlan;
+  if (restart === undefined || precheck === undefined)
+    return withNote(machinePlan, findOwnRestart(machinePlan)?.certainty === 'possible' ? notesByTurn.possible : undefined);
   const obstacle = findSplitObstacle(planned, method);
   if (obstacle === undefined) return { ...machinePlan, plannedWork: getsWithNode ?? machinePlan.plannedWork, beforeNodes: true, precheck };
   return hasStep(machinePlan, 'restart')
