@@ -114,6 +114,8 @@ const surpriseFields: readonly string[] = [
   'readOnlyFirmware',
   'shutdownMs',
   'answersAfterMs',
+  // Clients come and go between two commands, because the simulated clock runs on while `rehearse` loads the simulator.
+  'work',
   'neverReturns',
   'ignoresOrders',
   'losesOrders',
