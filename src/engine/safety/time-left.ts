@@ -4,7 +4,13 @@ import { formatDuration } from '../../model/text/format.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { measureUnpausedMs } from '../../model/time/age.ts';
-import { parseMaintenanceWindow, getMaintenanceWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
+import {
+  getLongestWindowMinutes,
+  parseMaintenanceWindow,
+  getMaintenanceWindowStatus,
+  type MaintenanceWindow,
+  type MaintenanceWindowStatus,
+} from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
 import { readTimeline } from '../journal/timeline.ts';
 
@@ -32,7 +38,7 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
     throw new PauseError('window.closed', {
       headline: `${machine} was not started: it would not finish before the maintenance window closes`,
       evidence: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
-      advice: `make the window longer, or wait: ${nextWindowHint}`,
+      advice: formatShortWindowAdvice(neededMs, config, ports.clock.now()),
     });
   // Pauses do not count towards the time limit, because the next window may be a week away.
   const lateMs = measureUnpausedMs(readTimeline(context), state.beganAtMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
@@ -43,6 +49,13 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       advice:
         'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
+}
+
+function formatShortWindowAdvice(neededMs: number, config: Config, nowMs: number): string {
+  const longestMs = getLongestWindowMinutes(parseConfiguredWindows(config), nowMs) * 60_000;
+  return neededMs <= longestMs
+    ? `make the window longer, or wait: ${nextWindowHint}`
+    : `waiting does not help, because the longest window has only ${formatDuration(longestMs)}; to continue outside the windows: proxroll resume --now; or make a window longer`;
 }
 
 /**
@@ -70,8 +83,11 @@ function formatRoughDuration(ms: number): string {
 }
 
 export function getConfiguredWindowStatus(config: Config, nowMs: number): MaintenanceWindowStatus {
-  const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
-  return getMaintenanceWindowStatus(windows, nowMs, config.time_zone);
+  return getMaintenanceWindowStatus(parseConfiguredWindows(config), nowMs, config.time_zone);
+}
+
+function parseConfiguredWindows({ windows }: Config): readonly MaintenanceWindow[] {
+  return windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
 }
 
 /** Returns the finding that blocks a run outside the maintenance windows, or an empty list if a run may work at this time. */

@@ -99,6 +99,17 @@ function minutesUntilOpen(windows: readonly MaintenanceWindow[], wallClockIn: (m
   return maxWaitMinutes;
 }
 
+/** Returns the length of the longest window, by the wall clock, that is open now or opens soon. Adjacent windows count as one. */
+export function getLongestWindowMinutes(windows: readonly MaintenanceWindow[], nowMs: number): number {
+  const firstMinute = Math.floor(nowMs / 60_000) - 2 * minutesPerDay;
+  let [longest, current] = [0, 0];
+  for (let minute = firstMinute; minute < firstMinute + maxWaitMinutes; minute += 1) {
+    current = isWindowOpenAt(windows, minute) ? current + 1 : 0;
+    longest = Math.max(longest, current);
+  }
+  return longest;
+}
+
 /** Returns true if a window is open at this wall-clock time, which is given in minutes since 1970. */
 export function isWindowOpenAt(windows: readonly MaintenanceWindow[], wallClockMinute: number): boolean {
   const day = Math.floor(wallClockMinute / minutesPerDay);
