@@ -64,7 +64,7 @@ export function admitPlanRevision(request: PlanRevisionRequest): PlanRevisionVer
 }
 
 /**
- * Decides whether a guest or machine may get a restart that has turned out to be necessary after its upgrade. That takes an announcement
+ * Decides whether a node, guest or machine may get a restart that has turned out to be necessary after its upgrade. That takes an announcement
  * in every run, because the advance notice has told people what goes down.
  */
 export function admitLateRestart(
@@ -72,8 +72,8 @@ export function admitLateRestart(
   { admitted, run, config }: Pick<PlanRevisionRequest, 'admitted' | 'run' | 'config'>,
 ): boolean {
   // The plan in a journal of 0.5.0 may announce a restart that the approved plan with the same digest did not.
-  const { machines = [] } = isRunBoundToPlan(run, config) ? admitted : restoreLegacyRestartCauses(admitted);
-  return machines.some((turn) => turn.node === machine && restartsMachine(turn));
+  const announced = isRunBoundToPlan(run, config) ? admitted : restoreLegacyRestartCauses(admitted);
+  return listTurns(announced).some((turn) => turn.node === machine && restartsMachine(turn));
 }
 
 /**

@@ -205,3 +205,15 @@ test('names the snapshot that a cancelled run has kept if the guest fails at the
   const status = (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
   assert.match(status, new RegExp(`snapshot ${snapshot} was kept \\(from an earlier run\\).* pct rollback 110 ${snapshot}`));
 });
+
+test('leaves the reboot of a node that only its upgrade requests to the next run, which announces it', async () => {
+  const node = { pending: [{ ...plainUpdate, requestsReboot: true }] };
+  const program = await createProgram({}, 'guests.policy.all: shutdown\n', node);
+  assert.equal(await readGuestsDown(program), 'none');
+  await runTimer(program);
+  assert.deepEqual([program.world.node('pve1').boots, countRestarts(program)], [0, 0]);
+  assert.match(program.log, /a reboot is due \(.*libssl3t64.*\) but the plan did not announce it; next: proxroll run --reboot-only/);
+  assert.match((await program.calls(['plan'])).out, /stopped for the reboot: ct 110/);
+  await runTimer(program);
+  assert.equal(program.world.node('pve1').boots, 1);
+});

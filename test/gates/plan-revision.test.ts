@@ -169,7 +169,8 @@ test('admits a restart after the upgrade only if the plan announced it for that 
   const announced = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
   assert.deepEqual([admits(announced), admits(announced, bound), admits(announced, {}, 'other')], [true, true, false]);
   assert.deepEqual([admits({}), admits({}, bound)], [false, false]);
-  assert.equal(admitLateRestart('nas', { admitted: node(), run: {}, config }), false);
+  const admitsReboot = (steps: NodePlan['steps']) => admitLateRestart('pve2', { admitted: node({ node: 'pve2', steps }), run: {}, config });
+  assert.deepEqual([admitsReboot([upgrade, reboot]), admitsReboot([upgrade])], [true, false]);
   const noteOfEarlierRelease = { note: 'is restarted if old code of libssl3t64 is still in use after the upgrade' };
   assert.deepEqual([admits(noteOfEarlierRelease), admits(noteOfEarlierRelease, bound)], [true, false]);
 });

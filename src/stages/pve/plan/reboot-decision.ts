@@ -28,16 +28,16 @@ export function findMissingDataForRebootDecision(name: string, cluster: ClusterS
   return undefined;
 }
 
+export interface RebootDecision {
+  readonly reasons: readonly string[];
+  readonly left?: string;
+}
+
 /**
  * Decides whether the node reboots, using facts read after its upgrade. If a reboot is needed but not allowed, `reasons` is empty and
  * `left` explains why. `left` also says if a pin keeps the node on an old kernel.
  */
-export function decideReboot(
-  name: string,
-  cluster: ClusterState,
-  config: Config,
-  installed: PackageSet,
-): { readonly reasons: readonly string[]; readonly left?: string } {
+export function decideReboot(name: string, cluster: ClusterState, config: Config, installed: PackageSet): RebootDecision {
   const facts = getHostFacts(cluster, name);
   const reasons = applyRebootAlways(name, listRebootReasonsAfterUpgrade(facts, installed), installed, config);
   const pin = config.rollback === undefined ? findOutdatedKernelPin(facts) : undefined;

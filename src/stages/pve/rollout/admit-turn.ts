@@ -1,4 +1,4 @@
-/** Submits what the node stage plans again in the middle of a run for admission. Each function throws a `PauseError` if it is refused. */
+/** Submits what the node stage plans again in the middle of a run for admission. A refusal throws a `PauseError`. */
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
@@ -15,6 +15,9 @@ import {
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { replaceNodePlan, reviseNodePlan } from '../../../model/plan/revise-plan.ts';
 import type { RestartCephStep, Step } from '../../../model/plan/step.ts';
+import { admitLateRestart, isRunBoundToPlan } from '../../../gates/plan-revision.ts';
+import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
+import type { RebootDecision } from '../plan/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
@@ -38,6 +41,17 @@ function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed:
     planned.changes.every((change) => rest.has(change.name) || !isPackageChangePending(change, installed)) &&
     planned.removals.every((name) => set.removals.includes(name) || installed[stripArchitecture(name)] === undefined)
   );
+}
+
+/**
+ * Turns a reboot that the plan did not announce into remaining work. A bound run goes on to `admitRebootSteps` instead, which pauses it, so
+ * that its operator can accept the reboot.
+ */
+export function deferUnannouncedReboot(node: string, decision: RebootDecision, context: RunContext): RebootDecision {
+  const request = { admitted: getAdmittedPlan(context), run: context.state(), config: context.runtime.config };
+  if (decision.reasons.length === 0 || isRunBoundToPlan(request.run, request.config) || admitLateRestart(node, request)) return decision;
+  const left = `a reboot is due (${decision.reasons.join('; ')}) but the plan did not announce it; next: ${formatNodeRebootCommand(node)}`;
+  return { reasons: [], left };
 }
 
 /** Admits the reboot that is decided after a node's upgrade, which the plan could only predict, and the guests that it interrupts. */

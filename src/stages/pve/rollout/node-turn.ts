@@ -35,7 +35,7 @@ import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-bu
 import { recordTurnBaselines } from './turn-baselines.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { admitNodePlan, admitResumedSteps, admitRebootSteps } from './admit-turn.ts';
+import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot } from './admit-turn.ts';
 import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
 import { waitForObstaclesToClear, type Obstacle } from '../../../engine/safety/obstacles.ts';
@@ -255,7 +255,8 @@ function addRecentKernelErrors(cluster: ClusterState, node: string, before: Node
 
 async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   const cluster = await waitForNodeFacts(node, context);
-  const { reasons, left } = decideReboot(node, cluster, context.runtime.config, getUpgradePackages(before, context));
+  const decision = decideReboot(node, cluster, context.runtime.config, getUpgradePackages(before, context));
+  const { reasons, left } = deferUnannouncedReboot(node, decision, context);
   const wasEmptied = before.steps.some((step) => step.kind === 'drain');
   // Guests may be running on the drained node again, because it booted after a power failure or because someone started them.
   const { config } = context.runtime;
