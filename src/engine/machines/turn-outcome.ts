@@ -86,7 +86,8 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   if (!rollsBack) await recordPartialResult(step, context);
   if (undo === undefined || 'why' in undo) {
     const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
-    return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))], context);
+    const notes = [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))];
+    return endFailedTurn(step, notes, context, error.code !== 'host.silent');
   }
   const { steps, undone } = undo;
   await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
@@ -138,7 +139,7 @@ function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | 
 }
 
 /** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
-async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext): Promise<void> {
+async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext, isReachable = true): Promise<void> {
   const { node } = step;
   const changes = context
     .state()
@@ -150,7 +151,7 @@ async function endFailedTurn(step: MachineStep, notes: readonly string[], contex
   const packages = set.changes.length;
   const rebooted = getRestartStatus(node, context.state()) !== 'waiting';
   // A half-upgraded machine must be repaired before anybody restarts it.
-  const restartNotes = extent === 'all' && !rebooted ? await listRestartNotesAfterFailure(step, context) : [];
+  const restartNotes = isReachable && extent === 'all' && !rebooted ? await listRestartNotesAfterFailure(step, context) : [];
   const left = [...notes.filter((text) => text !== ''), ...restartNotes, ...(await endMachineDisruptions(node, 'failed', context))];
   await context.record({
     type: 'node.done',
