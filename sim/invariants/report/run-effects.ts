@@ -1,5 +1,6 @@
 /** Reads from the world's log what a run has done to guests, nodes and packages. */
 import { getFaultEffect, type WorldLogEntry } from '../../world/events.ts';
+import { arrivedAfterRebootOrder } from '../guests.ts';
 import { findPendingHaMoveRequest } from '../ha-requests.ts';
 import { listPackagesChangedBy, wasShutDownByOperator, type RunHistory } from '../history.ts';
 import { findStopsByOperator } from '../operator-stops.ts';
@@ -65,7 +66,9 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
     const wasOrdered = earlier.some((command) => 'vmid' in command && command.vmid === vmid && command.action !== 'snapshot');
     const isForMaintenance =
       findPendingHaMoveRequest(facts, vmid, index) !== undefined && earlier.some(({ action }) => action === 'maintenance-on');
-    const isRebooted = earlier.some(({ action, machine }) => action === 'reboot' && machine === event.node);
+    const isRebooted =
+      earlier.some(({ action, machine }) => action === 'reboot' && machine === event.node) &&
+      !arrivedAfterRebootOrder(vmid, facts.slice(0, index + 1));
     const isCaused = {
       'restart-migration': wasOrdered || isForMaintenance,
       shutdown: wasOrdered,
