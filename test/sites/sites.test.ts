@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openCluster } from '../agreement/clusters.ts';
-import { readSite, smallSiteNames, type SiteName } from './sites.ts';
+import { readSite, siteNames, type SiteName } from './sites.ts';
 
 const sizes: Readonly<Record<SiteName, readonly [nodes: number, vms: number, containers: number]>> = {
   'single-node': [1, 4, 25],
@@ -18,7 +18,7 @@ for (const [name, expected] of Object.entries(sizes))
     assert.deepEqual([Object.keys(nodes).length, Object.keys(guests).length - containers, containers], expected);
   });
 
-for (const name of smallSiteNames)
+for (const name of siteNames)
   test(`the site ${name} is ready for a run with the configuration of its owner`, async () => {
     const { exit, out } = await (await openCluster(readSite(name))).calls(['check']);
     assert.equal(exit, 0, out);
