@@ -1,7 +1,8 @@
 /** Checks that a run with targets patches nothing else. The targets are read as they were typed, not as the run has resolved them. */
+import { formatGuestSelector, parseGuestSelector } from '../../src/model/guests/selector.ts';
 import { describeCommand } from './disruptions.ts';
-import { foldTagCase } from './configuration.ts';
-import { getSimGuestTags, type RunHistory } from './history.ts';
+import { foldTagCase, listGuestKeys } from './configuration.ts';
+import type { RunHistory } from './history.ts';
 
 /** Guests that move, shut down or restart do not count, because patching a node or a storage server involves them. */
 const patchingActions: readonly string[] = ['upgrade', 'update-command', 'reboot', 'maintenance-on', 'snapshot', 'device-restart'];
@@ -23,8 +24,9 @@ function isMeantBy(word: string, machine: string, { world, config }: RunHistory)
   const entry = config.machines[word.replace(/^machine:/, '')];
   if (entry?.kind === 'unifi') return world.controllers.some(({ devices }) => devices.some(({ name }) => name === machine));
   if (entry?.host !== undefined) return world.machines.at(entry.host)?.name === machine;
-  const [, type, vmid, name] = /^(vm|ct) (\d+) \((.*)\)$/.exec(machine) ?? [];
+  const [, vmid] = /^(?:vm|ct) (\d+) \(/.exec(machine) ?? [];
   if (vmid === undefined) return word === machine || word === `node:${machine}`;
-  const tags = getSimGuestTags(Number(vmid), world).map((tag) => foldTagCase(`tag:${tag}`));
-  return entry?.vmid === Number(vmid) || [vmid, name, `type:${type}`, ...tags].includes(foldTagCase(word));
+  const selector = parseGuestSelector(word);
+  const keys = listGuestKeys(Number(vmid), world).flat().map(foldTagCase);
+  return entry?.vmid === Number(vmid) || (selector !== undefined && keys.includes(foldTagCase(formatGuestSelector(selector))));
 }

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { openCluster } from '../../agreement/clusters.ts';
+import { changeSite } from '../../sites/change-site.ts';
+import { readSite } from '../../sites/sites.ts';
+
+for (const target of ['pool:shop', 'tag:WEB', 'name:intranet', 'ct:110', 'type:lxc'])
+  test(`rehearses the target ${target} without a safety violation`, async () => {
+    const site = changeSite(readSite('two-nodes'), { due: [], guests: { 110: { pool: 'shop', tags: ['web'] } } });
+    const { exit, out } = await (await openCluster(site)).calls(['rehearse', target]);
+    assert.match(out, /ct 110 \(intranet\): done/);
+    assert.equal(exit, Exit.ok, out);
+  });
+
+test('is blocked while a node is drained, like a real run', async () => {
+  const program = await openCluster(readSite('two-nodes'));
+  await program.calls(['drain', 'pve2', '--yes']);
+  await program.ends();
+  const { exit, out } = await program.calls(['rehearse']);
+  assert.match(out, /blocker +pve2 is drained/);
+  assert.equal(exit, Exit.blocked);
+});
+
+test('lists only nodes in the table of nodes, and says that CVE ids are not copied', async () => {
+  const program = await openCluster(changeSite(readSite('two-nodes'), { due: ['pve2'] }));
+  const { out } = await program.calls(['rehearse', 'pve2', 'intranet', '--json']);
+  const { turns, missing } = JSON.parse(out) as { turns: readonly { node: string }[]; missing: readonly string[] };
+  assert.deepEqual(
+    turns.map(({ node }) => node),
+    ['pve2'],
+  );
+  assert.ok(missing.includes('CVE ids; CVE-0000-0000 stands for those that a changelog names'));
+});
