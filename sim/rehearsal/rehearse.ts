@@ -11,6 +11,7 @@ import type { RehearsalOutcome, RehearsalProgress, RehearsalReport, RehearsalRes
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { evacuationNeedsTargetNode } from '../../src/model/guests/evacuation-method.ts';
 import { getNextWindowOpeningMs } from '../../src/engine/safety/time-left.ts';
+import { placeholderCveIds } from '../packages/apt-state.ts';
 import { parseFailOption } from './fail-option.ts';
 import { buildClusterCopy } from './cluster-copy/cluster.ts';
 import { simulateRun, type SimulatedRunOptions } from './simulated-run.ts';
@@ -79,6 +80,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     ...(originalConfig.prometheus === 'none' ? [] : ['Prometheus: it is not asked whether it reaches an exporter']),
     ...listUnsimulatedHooks(real.plan),
     ...listAssumptionsAboutMachines(real.plan),
+    ...(namesCves(real.plan) ? [`CVE ids; ${placeholderCveIds.join()} stands for those that a changelog names`] : []),
     ...listUncopiedRemarks(real, simulated),
   ];
   const { cluster, findings, plan } = simulated;
@@ -91,6 +93,10 @@ const assumptionsByStage: Readonly<Record<string, string>> = {
   unifi: 'the cabling of network devices; no device is assumed to disconnect a node',
   certificates: 'why a certificate is due; it is simulated as expiring within a day',
 };
+
+function namesCves({ nodePlans, machines = [] }: Plan): boolean {
+  return [...nodePlans, ...machines].some(({ set }) => set?.changes.some((change) => change.namesCves === true) === true);
+}
 
 function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[] {
   return [...new Set(machines.flatMap(({ stage }) => assumptionsByStage[stage] ?? []))];

@@ -239,7 +239,8 @@ function measureRebootMargin(event: RunEvent, state: RunState, world: World): Cl
 }
 
 function listTurns(state: RunState): readonly SimulatedNodePatchTiming[] {
-  return state.nodesDone.flatMap(({ node, atMs }) => {
+  const nodes = state.nodesDone.filter(({ node }) => state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true);
+  return nodes.flatMap(({ node, atMs }) => {
     const began = [...state.steps.values()].flatMap((step) =>
       step.step.node === node && step.status !== 'waiting' && !sharedStepKinds.includes(step.step.kind) ? [step.startedAtMs] : [],
     );

@@ -9,6 +9,8 @@ import { Exit, type ExitCode } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import { addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
 import { CommandRefusedError } from '../errors.ts';
+import type { CliActions } from '../interfaces.ts';
+import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliSession } from '../session.ts';
 import { rehearsalOutput } from '../json/rehearsal.ts';
 
@@ -106,7 +108,7 @@ export async function runRehearseCommand(
   try {
     const setup =
       scenario === undefined
-        ? await prepareClusterRehearsal(await (await session.connect()).observe(), await session.config(), seed ?? 0)
+        ? await prepareClusterRehearsal(await observeCluster(session), await session.config(), seed ?? 0)
         : await prepareScenarioRehearsal(await readScenario(session, scenario), scenario, seed);
     const { nodes, guests = {} } = setup.scenario.world;
     if (Object.keys(guests).length > largeClusterGuestCount)
@@ -138,6 +140,14 @@ export async function runRehearseCommand(
       );
     throw error;
   }
+}
+
+/** An unfinished run blocks a rehearsal, as it blocks the next real run. */
+async function observeCluster(session: CliSession): ReturnType<CliActions['observe']> {
+  const actions = await session.connect();
+  const observed = await actions.observe();
+  const blockingRun = await findBlockingRun(actions);
+  return blockingRun === undefined ? observed : { ...observed, findings: [blockingRun.finding, ...observed.findings] };
 }
 
 /** Simulating a cluster with more guests than this is slow, so the user is told the cluster's size before the simulation starts. */
