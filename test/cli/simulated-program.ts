@@ -253,7 +253,7 @@ export class SimulatedProgram {
     };
   }
 
-  /** Commands load modules on demand, which takes real time while no simulated time passes. */
+  /** Loading a module takes real time while no simulated time passes. So does a rehearsal, which has its own clock and may take minutes. */
   async #driven<T>(work: Promise<T>): Promise<T> {
     let stuck = { since: Date.now(), at: -1 };
     for (;;) {
@@ -261,7 +261,7 @@ export class SimulatedProgram {
         return await this.clock.drive(work, 48 * 3_600_000);
       } catch (error) {
         if (this.clock.now() !== stuck.at) stuck = { since: Date.now(), at: this.clock.now() };
-        if (!(error instanceof SimulationStuckError) || Date.now() > stuck.since + 20_000) throw error;
+        if (!(error instanceof SimulationStuckError) || Date.now() > stuck.since + 600_000) throw error;
         await new Promise((resolve) => setTimeout(resolve, 2));
       }
     }
