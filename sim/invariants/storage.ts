@@ -12,10 +12,17 @@ import { readGuestPolicy } from './configuration.ts';
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
 
-/** Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. */
-function describeMachineOutage(event: WorldEvent): { readonly machine: string; readonly what: string } | undefined {
+/**
+ * Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. A node that exports a folder is down
+ * only for its reboot.
+ */
+function describeMachineOutage(
+  event: WorldEvent,
+  { nodes }: RunHistory['world'],
+): { readonly machine: string; readonly what: string } | undefined {
   if (event.type === 'door' && !event.open) return { machine: event.machine, what: 'was taken offline' };
-  if (event.type === 'apt.started' && event.what === 'upgrade') return { machine: event.node, what: 'was upgraded' };
+  if (event.type === 'apt.started' && event.what === 'upgrade' && nodes.every(({ name }) => name !== event.node))
+    return { machine: event.node, what: 'was upgraded' };
   return event.type === 'machine' && !event.up ? { machine: event.machine, what: 'was restarted' } : undefined;
 }
 
@@ -77,7 +84,7 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
     if (event.type === 'guest.runs') runningOn.set(event.vmid, event.node);
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
-    const outage = describeMachineOutage(event);
+    const outage = describeMachineOutage(event, world);
     if (outage !== undefined) {
       const cutOff = findStalled(listStoragesOfMachine(outage.machine, world), outage.machine, atMs);
       if (cutOff.length > 0)
