@@ -1,6 +1,13 @@
 /** Predicts whether a manually requested run would be allowed to start. The service repeats this check once it holds the cluster lock. */
-import { admitRun, mayIgnoreMaintenanceWindows, type OperatorTrigger, type RunAdmissionVerdict } from '../gates/admission.ts';
+import {
+  admitRun,
+  limitAdmittedPlan,
+  mayIgnoreMaintenanceWindows,
+  type OperatorTrigger,
+  type RunAdmissionVerdict,
+} from '../gates/admission.ts';
 import { listClosedWindowFindings } from '../engine/safety/time-left.ts';
+import type { Plan } from '../model/plan/plan.ts';
 import type { CliActions, PlanResult } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 
@@ -13,9 +20,10 @@ export async function predictWhetherRunMayStart(
   actions: CliActions,
   trigger: OperatorTrigger,
   { findings, plan }: Pick<PlanResult, 'findings' | 'plan'>,
-): Promise<RunAdmissionVerdict> {
+): Promise<RunAdmissionVerdict & { readonly admittedPlan: Plan }> {
   const config = await session.config();
   const closedWindow = mayIgnoreMaintenanceWindows(trigger) ? [] : listClosedWindowFindings(config, session.environment.clock.now());
   const requestedPlan = trigger.plan === undefined ? undefined : await actions.readSavedPlan(trigger.plan);
-  return admitRun({ trigger, config, findings: [...closedWindow, ...findings], plan, requestedPlan });
+  const verdict = admitRun({ trigger, config, findings: [...closedWindow, ...findings], plan, requestedPlan });
+  return { ...verdict, admittedPlan: verdict.kind === 'admit' ? limitAdmittedPlan(plan, { trigger, config, requestedPlan }) : plan };
 }

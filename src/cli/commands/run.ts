@@ -4,7 +4,7 @@ import { defaultConfigFile } from '../../config/source.ts';
 import type { OperatorTrigger } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
-import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { createPlainLogView } from '../live-view.ts';
 import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
@@ -129,9 +129,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
   const { plan } = planned;
   const { findings } = preview.kind === 'blocked' ? preview : planned;
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, options);
-  const reference = approved === undefined ? undefined : { digest: approved, plan: await actions.readSavedPlan(approved) };
-  const shown = reference !== undefined && preview.kind === 'admit' ? limitPlanToReference(reference, plan) : plan;
-  const text = formatPlanWithFindings(findings, shown, session.textOptions(), earlier);
+  const text = formatPlanWithFindings(findings, preview.admittedPlan, session.textOptions(), earlier);
   if (json) session.printNotice(text);
   else session.print(text);
   if (preview.kind === 'blocked') {
