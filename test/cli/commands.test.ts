@@ -200,7 +200,8 @@ test('plan prints its digest only when the plan can be run', async () => {
   const { plan: printed, ...others } = JSON.parse(out) as {
     readonly plan: { readonly nodePlans: unknown; readonly skippedMachines: unknown };
   };
-  assert.deepEqual(others, { digest, blocked: false, findings: [] });
+  const interruptions = ['pve2', 'pve1'].map((title) => ({ title, kind: 'node', turn: title, effect: 'restart', certainty: 'certain' }));
+  assert.deepEqual(others, { digest, blocked: false, findings: [], interruptions });
   const { nodePlans: _nodePlans, skippedMachines, ...released } = printed;
   assert.deepEqual(released, JSON.parse(JSON.stringify(toStored(plan, planLayout))));
   assert.deepEqual(skippedMachines, [{ subject: 'pve3', reason: 'nothing pending, no reboot due' }]);

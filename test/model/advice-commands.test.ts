@@ -58,7 +58,7 @@ test('no command in a message runs on into its sentence', () => {
 
 /** The English words that follow where a command could. */
 const proseWords = toSet(
-  'a add cannot change correct either first install it its load move nothing on once release run take update without',
+  'a add cannot change connect correct either first install it its load move nothing on once release run take update without',
 );
 /** Values complete these commands when the message is built, so the source alone does not show them. */
 const completedAtRunTime = ['on 9: diff 9 9', 'proxroll 9config check', 'on the machine: qm upgrade', 'to plan it again: proxroll 9'];
