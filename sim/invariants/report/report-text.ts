@@ -50,7 +50,7 @@ function readInstalledPackages(lines: readonly string[]): ReportClaims['installe
     const [, machines, state] = /^ {2}(\S.*): \d+ packages? (installed|planned)/.exec(line) ?? [];
     if (machines !== undefined) packages = [];
     if (state === 'installed') for (const machine of machines?.split(', ') ?? []) installed.set(machine, packages);
-    const [, name, from] = /^ {4}(\S+)(?: security)?;? +(?:(\S+) →|new,) /.exec(line) ?? [];
+    const [, name, from] = /^ {4}(\S+)(?: security)?;? +(?:(\S+) \u2192|new,) /.exec(line) ?? [];
     if (name !== undefined) packages.push({ name, from });
   }
   return installed;
