@@ -1,5 +1,5 @@
 /** Checks the report and the last log line of every run that has ended, whether it finished or was cancelled. */
-import { parseJournal } from '../../../src/engine/journal/journal.ts';
+import { JournalDamagedError, parseJournal } from '../../../src/engine/journal/journal.ts';
 import { formatRunEvent } from '../../../src/logging/run-log.ts';
 import { buildRunReport } from '../../../src/report/run-report/run-report.ts';
 import { formatRunReport } from '../../../src/report/run-report/text-report.ts';
@@ -19,7 +19,9 @@ export function checkReportMatchesRun(history: Pick<RunHistory, 'facts' | 'journ
     const text = stored.find((candidate) => candidate.slice(0, candidate.indexOf('\n')).includes(`"run":"${id}"`));
     // proxroll deletes the journals of old runs.
     if (text === undefined) continue;
-    const { entries, state } = parseJournal(id, text);
+    const parsed = tryParseJournal(id, text);
+    if (parsed instanceof JournalDamagedError) return `there is no report, because ${parsed.message}`;
+    const { entries, state } = parsed;
     const effects = readRunEffects(history, { from: first.at, to: last.at });
     const report = parseReportText(formatRunReport(buildRunReport(entries), { width: unwrappedWidth, colour: false }));
     const [mismatch] = [
@@ -29,4 +31,13 @@ export function checkReportMatchesRun(history: Pick<RunHistory, 'facts' | 'journ
     if (mismatch !== undefined) return mismatch;
   }
   return undefined;
+}
+
+function tryParseJournal(run: string, text: string): ReturnType<typeof parseJournal> | JournalDamagedError {
+  try {
+    return parseJournal(run, text);
+  } catch (error) {
+    if (error instanceof JournalDamagedError) return error;
+    throw error;
+  }
 }
