@@ -169,7 +169,7 @@ export function checkNodesRebootedOnce(history: RunHistory): string | undefined 
   });
 }
 
-/** A later run may reboot a node again that it rolls back, or that has since got packages, or has not booted its newest kernel. */
+/** A later run may reboot a node again that it rolls back, or that has since got packages, or has not booted its newest or pinned kernel. */
 function isRebootDueInNewRun(node: string, fromIndex: number, toIndex: number, { facts, journal, world }: RunHistory): boolean {
   const types = journal.filter(({ at }) => at > fromIndex && at <= toIndex).map(({ event }) => event.type);
   const end = types.findIndex((type) => type === 'run.abandoned' || type === 'run.finished');
@@ -178,7 +178,9 @@ function isRebootDueInNewRun(node: string, fromIndex: number, toIndex: number, {
   if (began?.type === 'run.began' && began.rollback?.node === node) return true;
   const events = facts.slice(fromIndex, toIndex).flatMap(({ event }) => ('node' in event && event.node === node ? [event] : []));
   const kernel = events.flatMap((event) => (event.type === 'node.up' ? [event.kernel] : [])).at(-1);
-  return events.some(({ type }) => type === 'package.changed') || kernel !== getNewestKernel(world.node(node));
+  // A cancelled rollback leaves its pin for the next run.
+  const { pinnedKernel = kernel } = world.node(node);
+  return events.some(({ type }) => type === 'package.changed') || kernel !== getNewestKernel(world.node(node)) || kernel !== pinnedKernel;
 }
 
 /** Checks that no node is rebooted while something prevents it from booting again. */
