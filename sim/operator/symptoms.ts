@@ -19,7 +19,7 @@ const repairsBySymptom: readonly (readonly [RegExp, (symptom: Symptom) => void])
   [/storage (\S+) is not available on \S+/g, ({ name, nodes }) => nodes.forEach((node) => node.missingStorages.delete(name))],
   [/(\S+): its configuration cannot be read/g, ({ name, nodes }) => nodes.forEach(({ apt }) => apt.failing.delete(name))],
   [/Failed to fetch (\S+?)dists\//g, ({ name, nodes }) => nodes.forEach(({ apt }) => apt.brokenRepositories.delete(name))],
-  [/network interface (\S+) on \S+/g, ({ name, nodes }) => nodes.forEach((node) => node.downLinks.delete(name))],
+  [/network interface (\S+) on \S+/g, ({ name, nodes }) => nodes.forEach((node) => restoreInterface(name, node))],
   [/link (\d+) to node \d+ is not connected/g, ({ name, nodes }) => nodes.forEach((node) => node.deadCorosyncLinks.delete(Number(name)))],
   [/pool \S+ of \S+ is DEGRADED/g, ({ nodes }) => nodes.forEach((node) => (node.zfs = 'healthy'))],
   [/(\S+?)(?:\.service)? on \S+ (?:is|has) failed/g, ({ name, nodes, context }) => nodes.forEach((node) => startUnit(name, node, context))],
@@ -34,6 +34,12 @@ const repairsBySymptom: readonly (readonly [RegExp, (symptom: Symptom) => void])
   ],
   [/^hook (\S+) (?:before|after) /g, repairHook],
 ];
+
+/** The interface may be down, or may have got another name at the last boot. */
+function restoreInterface(name: string, node: SimNode): void {
+  node.downLinks.delete(name);
+  node.links = [...new Set([...node.links, name])];
+}
 
 function makeStartable(guest: SimGuest): void {
   guest.failsToStart = false;
