@@ -95,15 +95,23 @@ export interface UnconfirmedStop {
 }
 
 /** Lists the guests that an unfinished step has asked to stop. Such a request cannot be withdrawn, and may take effect unobserved. */
-export function listUnconfirmedStops({ steps, droppedSteps }: RunState): readonly UnconfirmedStop[] {
-  return [...droppedSteps, ...steps.values()].flatMap((known): readonly UnconfirmedStop[] => {
+export function listUnconfirmedStops(state: RunState): readonly UnconfirmedStop[] {
+  return [...state.droppedSteps, ...state.steps.values()].flatMap((known): readonly UnconfirmedStop[] => {
     const { step } = known;
+    if (step.kind === 'canary' && known.status !== 'waiting' && hasIgnoredShutdown(step.canary.vmid, state))
+      return [{ vmid: step.canary.vmid, title: step.canary.title, how: 'restart', atMs: known.firstAtMs ?? known.startedAtMs }];
     if (known.status !== 'in-flight' || known.held !== undefined || !isMachineStep(step)) return [];
     const [kind, atMs] = [getStepKindWithoutStage(step.kind), known.startedAtMs];
     if (kind === 'shut-guests') return (step.dependants ?? []).map(({ vmid, title }) => ({ vmid, title, how: 'shutdown', atMs }));
     if (step.guest === undefined || (kind !== 'restart' && kind !== 'shut-down')) return [];
     return [{ vmid: step.guest.vmid, title: step.node, how: kind === 'restart' ? kind : 'shutdown', atMs }];
   });
+}
+
+/** Returns true if the run has given up waiting for the guest to stop. */
+function hasIgnoredShutdown(vmid: number, { temporaryChanges, returned }: RunState): boolean {
+  const changes = [...temporaryChanges, ...returned.map(({ change }) => change)];
+  return changes.some((change) => 'vmid' in change && change.vmid === vmid && isReportedAsStopping(change));
 }
 
 /** Lists the outages of guests that proxroll shut down or migrated with a restart. */
@@ -224,7 +232,8 @@ function listCanaryOutages(state: TimedRun): readonly Outage[] {
     const fromMs = known.firstAtMs ?? known.startedAtMs;
     const requestedAtMs = state.changedAtMs[`guest/${vmid}`];
     const wasRequested = requestedAtMs !== undefined && isAtOrAfter(state.timeline, requestedAtMs, fromMs);
-    return wasRequested ? [{ vmid, title, span: [fromMs, findRecoveryTimeMs(vmid, fromMs, state)] }] : [];
+    const wentDown = wasRequested && (!hasIgnoredShutdown(vmid, state) || wasFoundStopped(vmid, fromMs, state));
+    return wentDown ? [{ vmid, title, span: [fromMs, findRecoveryTimeMs(vmid, fromMs, state)] }] : [];
   });
 }
 
