@@ -13,6 +13,16 @@ export function getHaServicesBeforeMaintenance(node: string, run: RunState): Rea
   return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
 }
 
+/** Returns false if an older release began the maintenance, or if a resumed run has requested it again after some guests had left. */
+export function areHaServicesRecorded(node: string, run: RunState): boolean {
+  const id = buildNodeStepId(node, 'maintenance-on');
+  const known = run.steps.get(id);
+  const isRepeated =
+    run.droppedSteps.some(({ step }) => step.id === id) ||
+    (known?.firstAtMs !== undefined && (known.status === 'waiting' || known.firstAtMs !== known.startedAtMs));
+  return !isRepeated && Array.isArray(getStepRecoveryData(run, id)?.['services']);
+}
+
 export interface HaMaintenanceTurn {
   readonly node: string;
   /** When the run first began to put the node into maintenance. */

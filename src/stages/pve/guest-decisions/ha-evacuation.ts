@@ -11,13 +11,13 @@ import { explainWhyNotInHaMaintenance, hasHaMaintenanceEnded, listHaServices } f
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { once, requestPause, warn, type GuestAction, type GuestDecision } from './actions.ts';
 import type { Situation } from './situation.ts';
-import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
+import { areHaServicesRecorded, getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 /** Builds the result of a drain or return, which journals where each HA guest of the node is now. */
 export function buildStepResult(node: string, { run, observed }: Situation): Extract<StepProbeResult, { yes: true }> {
   const services = getHaServicesBeforeMaintenance(node, run);
-  // A resumed run requests HA maintenance a second time. Guests that left during the first maintenance can then only be found in the plan.
-  const nodePlan = run.plan?.nodePlans.find((other) => other.node === node);
+  // The plan may name a guest that had left before the maintenance, so it is used only if the journal does not know the node's guests.
+  const nodePlan = areHaServicesRecorded(node, run) ? undefined : run.plan?.nodePlans.find((other) => other.node === node);
   const planned = new Set(nodePlan?.guests.flatMap((guest) => (guest.method === 'ha-manager' ? [guest.vmid] : [])));
   const managed = observed
     .cluster()
