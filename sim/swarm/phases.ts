@@ -74,7 +74,7 @@ export function buildSwarmPhases(
       gracePeriodMs: chaosPhaseMs,
       repair: async (context, ending, problems) => habit.decide(await operator.respond(context, problems), ending),
       judge: (world, last) => [
-        ...listRecurringPauses(operator.attempts, last, healedAtMs),
+        ...listRecurringPauses(operator.attempts, last, healedAtMs, world),
         ...listSelfMadeObstacles(operator.attempts, world),
       ],
       getWindowWaitMs,
