@@ -11,7 +11,10 @@ import { runFakeCli, type FakeCliOptions } from '../fake-environment.ts';
 function cluster(world: WorldSpec): FakeCliOptions {
   return {
     columns: 100,
-    actions: { observe: () => planSimulatedCluster({ world, ownNode: 'pve1' }, configSchema.parse({})) },
+    actions: {
+      observe: () => planSimulatedCluster({ world, ownNode: 'pve1' }, configSchema.parse({})),
+      readRuns: () => Promise.resolve([]),
+    },
   };
 }
 
@@ -30,7 +33,7 @@ test('reads the cluster once and ends with the predicted outcome', async () => {
   assert.match(out, /^rehearsal of prod on a simulated copy taken at /);
   assert.match(out, /\n {22}while pve3 is down: 2 votes are left, 2 needed; least free memory 46 GiB on pve2\n/);
   assert.match(out, /\nA run would finish after about \d+ min \d+ s\.\n$/);
-  assert.deepEqual({ err, exit, asked }, { err: '', exit: 0, asked: ['observe'] });
+  assert.deepEqual({ err, exit, asked }, { err: '', exit: 0, asked: ['observe', 'readRuns'] });
 });
 
 const exits: readonly (readonly [argv: string, setting: FakeCliOptions, exit: number])[] = [
