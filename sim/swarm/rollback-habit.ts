@@ -16,6 +16,8 @@ export function createRollbackHabit(what: 'kernel' | 'package' | undefined, stre
   return {
     onRunEvent: (event, context) => {
       const node = event.type === 'step.started' ? /^pve\/([^/]+)\/rejoin$/.exec(event.step)?.[1] : undefined;
+      // In a manual drain, the run has installed nothing that could be taken back.
+      if (event.type === 'step.done' && /^pve\/[^/]+\/manual$/.test(event.step)) state = 'over';
       if (state !== 'watching' || node === undefined) return;
       const upgraded = context.world.log.entries.flatMap(({ event: change }) =>
         change.type === 'package.changed' && change.node === node && change.from !== undefined ? [change.name] : [],
