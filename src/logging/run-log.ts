@@ -155,7 +155,9 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'step.abandoned':
       return info(`${event.step}: given up (${describePartialResult(event)})`);
     case 'packages.added':
-      return info(`${event.node}: also installing ${formatShortList(event.changes.map(({ name, to }) => `${name} ${to}`))}`);
+      return info(
+        `${event.node}: ${event.wereInstalled === true ? 'the interrupted upgrade has installed' : 'also installing'} ${formatShortList(event.changes.map(({ name, to }) => `${name} ${to}`))}`,
+      );
     case 'ha.moved':
       return info(describeHaMove(event));
     case 'ha.interrupted':

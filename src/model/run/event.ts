@@ -116,7 +116,13 @@ export type RunEvent =
   /** The run gives up on an unfinished step, and has found out how far the step got. */
   | ({ readonly type: 'step.abandoned'; readonly step: StepId } & PartialStepResult)
   /** The upgrade that is about to start on this machine installs these packages too, or these versions instead of the planned ones. */
-  | { readonly type: 'packages.added'; readonly node: string; readonly changes: readonly PackageChange[] }
+  | {
+      readonly type: 'packages.added';
+      readonly node: string;
+      readonly changes: readonly PackageChange[];
+      /** True if an interrupted attempt has installed them, so that the next one no longer lists them. */
+      readonly wereInstalled?: true;
+    }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
       readonly type: 'step.done';

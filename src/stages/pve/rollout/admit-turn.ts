@@ -14,7 +14,7 @@ import {
 } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { replaceNodePlan, reviseNodePlan } from '../../../model/plan/revise-plan.ts';
-import type { RestartCephStep, Step } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type RestartCephStep, type Step } from '../../../model/plan/step.ts';
 import { admitLateRestart, isRunBoundToPlan } from '../../../gates/plan-revision.ts';
 import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import type { RebootDecision } from '../plan/reboot-decision.ts';
@@ -30,9 +30,24 @@ export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, cont
   const isApplied = hasShrunk && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery));
   const revised = addEffectsOfNodeSteps(replaceNodePlan(plan, fresh), node, steps, cluster, context);
   await admitRevisedPlan(revised, context, hasShrunk && !isApplied ? node : undefined);
-  if (!isApplied) return;
+  if ((await recordInterruptedUpgrade(node, planned, set, context)) || !isApplied) return;
   const headline = `someone else has already applied some of the planned updates: ${diffPackageSets(planned, set).gone}`;
   await context.record({ type: 'warned', subject: node, headline, advice: '' });
+}
+
+/**
+ * Journals the packages that an interrupted upgrade of this run has installed, because the node's new plan no longer has them.
+ *
+ * @returns False if the run has not begun to upgrade the node.
+ */
+async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest: PackageSet, context: RunContext): Promise<boolean> {
+  if (context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.firstAtMs === undefined) return false;
+  const installed = await runQuery(getHostShell(context, node), installedPackagesQuery);
+  const changes = planned.changes.filter(
+    (change) => rest.changes.every(({ name }) => name !== change.name) && !isPackageChangePending(change, installed),
+  );
+  if (changes.length > 0) await context.record({ type: 'packages.added', node, changes, wereInstalled: true });
+  return true;
 }
 
 function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {
