@@ -13,7 +13,17 @@ function findStep({ steps, droppedSteps }: RunState, machine: string, kind: RegE
 }
 
 export function wasRolledBack(machine: string, state: RunState): boolean {
-  return findStep(state, machine, /^roll-back$/)?.status === 'done';
+  return getRollbackOutcome(machine, state) === 'seen';
+}
+
+/**
+ * A step that has seen the rollback succeed ends with the name of the snapshot, as the snapshot's step does. It also ends if the guest has
+ * been started meanwhile, and nothing then shows whether the rollback took place.
+ */
+function getRollbackOutcome(machine: string, state: RunState): 'none' | 'seen' | 'unseen' {
+  const [rollback, snapshot] = [findStep(state, machine, /^roll-back$/), findStep(state, machine, /^snapshot$/)];
+  if (rollback?.status !== 'done') return 'none';
+  return snapshot?.status === 'done' && snapshot.detail === rollback.detail ? 'seen' : 'unseen';
 }
 
 /** Extends the packages of a machine's upgrade step by those that were admitted right before it ran. */
@@ -27,6 +37,7 @@ export function getInstalledPackages(machine: string, state: RunState): Installe
   const upgrade = findStep(state, machine, /^(dnf-|apk-)?upgrade$/);
   const planned = upgrade !== undefined && 'set' in upgrade.step ? upgrade.step.set : undefined;
   if (upgrade === undefined || planned === undefined || wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
+  if (getRollbackOutcome(machine, state) === 'unseen') return { extent: 'unknown', set: emptyPackageSet };
   if (upgrade.status === 'done') {
     // A machine's step keeps its original packages when the operator accepts further ones.
     const admitted = isMachineStep(upgrade.step) ? state.plan?.machines?.find(({ node }) => node === machine)?.set : undefined;
