@@ -70,8 +70,9 @@ function findLapse({ node, journalLength, endRequestedAt }: NodeHandover, histor
     hasBooted ||= event.type === 'node.up' && event.node === node;
     if (event.type === 'ceph.noout' && event.host === node && !event.on) return `noout was unset while ${node} was drained`;
     if (event.type !== 'guest.runs' || event.node !== node || placedByOperator.has(event.vmid)) continue;
-    const guest = world.guests.find(event.vmid);
-    if ((hasBooted && guest?.onBoot === true && isAnnounced(event.title)) || readGuestPolicyAt(event.vmid, index, history) === 'leave')
+    // The guest may have been deleted since.
+    const guest = world.guests.find(event.vmid) ?? world.spec.guests?.[event.vmid];
+    if ((hasBooted && guest?.onBoot !== false && isAnnounced(event.title)) || readGuestPolicyAt(event.vmid, index, history) === 'leave')
       continue;
     return `${event.title} ran on ${node} while it was drained`;
   }
