@@ -18,7 +18,9 @@ export function listRejectionPins(rejections: readonly RejectionSpec[], machine:
 export function listDueUpdates(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPendingPackage[] {
   const rejections = facts.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
   const pins = listRejectionPins(rejections, machine, world);
-  const { pending, upgradable } = machine.apt;
+  const { pending, held } = machine.apt;
+  // apt keeps back a package that needs one which is on hold.
+  const upgradable = machine.apt.upgradable.filter(({ needs }) => !needs.some((name) => held.includes(name)));
   if (pins.length > 0) return resolveUpgrade(machine.apt, pins, false).packages;
   // A package that is not installed is no update. apt adds it only for one that needs it, and that one may be on hold.
   const isNeededBy = (name: string, items: readonly SimPendingPackage[]) => items.some(({ needs }) => needs.includes(name));
