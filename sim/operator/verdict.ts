@@ -53,6 +53,8 @@ export function listSelfMadeObstacles(attempts: readonly AdviceAttempt[], { log 
       (event.type === 'fault' && displacingEffects.includes(event.effect?.kind ?? '')),
   );
   const firstMoveMs = log.entries.find(({ event }) => event.type === 'guest.moved')?.atMs ?? Number.POSITIVE_INFINITY;
-  const obstacle = attempts.find(({ problem, atMs }) => atMs > firstMoveMs && placementObstaclePattern.test(problem.headline));
+  // The operator may answer the same printed problem again later.
+  const firstAttempts = attempts.filter((attempt) => attempts.find(({ problem }) => problem === attempt.problem) === attempt);
+  const obstacle = firstAttempts.find(({ problem, atMs }) => atMs > firstMoveMs && placementObstaclePattern.test(problem.headline));
   return isExplained || obstacle === undefined ? [] : [`the run has moved a guest into its own way: ${obstacle.problem.headline}`];
 }
