@@ -47,7 +47,10 @@ export function listGuestsDisruptedByStep(
     case 'ha-leaving':
       return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
     case 'ha-returning':
-      return listGuestsAwayFrom(node, cluster, plan).filter((guest) => guest.kind === 'lxc' && getMethod(guest) === 'ha-manager');
+      // The HA manager also returns a guest that it moved against the guest's policy, for example one that started during maintenance.
+      return listGuestsAwayFrom(node, cluster, plan).filter(
+        (guest) => guest.kind === 'lxc' && (getMethod(guest) === 'ha-manager' || wasMovedByHaMaintenance(guest, node, cluster)),
+      );
     case 'evacuated': {
       const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
       return 'sparesStopped' in step
@@ -103,12 +106,14 @@ function listStorageClients(node: string, cluster: ClusterState, config: Config)
 /** Lists the running guests that left the node according to the plan or to the HA manager, which also knows of unplanned moves. */
 function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | undefined): readonly GuestFacts[] {
   const planned = plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
-  const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
-  const hasLeft = (guest: GuestFacts) =>
-    planned.some(({ vmid }) => vmid === guest.vmid) ||
-    services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
+  const hasLeft = (guest: GuestFacts) => planned.some(({ vmid }) => vmid === guest.vmid) || wasMovedByHaMaintenance(guest, node, cluster);
   const mayRun = (guest: GuestFacts) => mayGuestBeRunning(guest) || isBeingStartedByHa(guest);
   return valueOrDefault(cluster.guests, []).filter((guest) => guest.node !== node && mayRun(guest) && hasLeft(guest));
+}
+
+function wasMovedByHaMaintenance(guest: GuestFacts, node: string, cluster: ClusterState): boolean {
+  const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
+  return services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
 }
 
 function describeStepMachine(step: Step, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {
