@@ -110,7 +110,7 @@ export class SimOperator {
   #rank({ actions = [] }: InterpretedOption, problem: PrintedProblem): Rank {
     const { startsOver = false, acceptsPlans = false, resumesNow = false, takesFirstAdvice = false } = this.#options;
     const decision = actions.flatMap((action) => (action.kind === 'continue' ? [action.decision] : []))[0];
-    // At a pause, a rollback is no step towards finishing the run. One that has been refused is given up.
+    // The operator declines a rollback at a pause, because it does not finish the run, and does not retry a refused rollback.
     if (typeof decision === 'object' && decision.kind === 'rolls-back')
       return problem.kind === 'pause' || problem.code === 'rollback' ? 'declined' : 'last-resort';
     // A trial boot that cannot be set up leaves no way forward but `new_kernel: boot`.

@@ -76,7 +76,7 @@ function buildRouteSpecs({ purpose, from, to, address, hop }: NetworkRoute): rea
   return hop.kind === 'hidden' && (hop.gateway !== undefined || purpose === 'qdevice') ? [route] : [];
 }
 
-/** A name server gets a DNS service, so that it answers. One that is patched gets its real services later. */
+/** Gives a name server a DNS service, so that it answers. If the guest is patched, its real services are copied later. */
 function addGuestNetwork(vmid: number, spec: GuestSpec, cluster: ClusterState): GuestSpec {
   const { serverLocations = [], routes = [] } = cluster;
   const nameServer = listNameServers(cluster).find((server) => server.vmid === vmid);

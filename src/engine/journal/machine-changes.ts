@@ -53,7 +53,7 @@ export function getRestartStatus(machine: string, state: RunState): StepState['s
   return restart === undefined ? 'waiting' : getEffectiveStepStatus(restart);
 }
 
-/** Lists the machines that the run has rebooted. One that has not come back counts once the run has stopped waiting for it. */
+/** Lists the machines that the run has rebooted. A machine that is still down is included once the run stops waiting for it. */
 export function listRebootedMachines({ steps, droppedSteps, phase }: RunState): readonly string[] {
   const over = [...steps.values()].filter(({ status }) => status === 'done' || phase !== 'running');
   return [...over, ...droppedSteps].flatMap((known) =>

@@ -123,7 +123,7 @@ function listPlacedGuests({ placed }: GuestPlacementResult, { cluster: { guests 
   return guests.known ? guests.value.filter(({ vmid }) => vmids.has(vmid)) : [];
 }
 
-/** Describes each different action once. One that only some of the guests need names them, unless its commands do. */
+/** Describes each action once. If only some guests need an action, its text names them, unless its commands already do. */
 function describeActions(needed: readonly GuestChanges[]): readonly string[] {
   // Snapshots must be gone before any disk is moved, also if another guest is the first to need the move.
   const all = needed
