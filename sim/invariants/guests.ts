@@ -36,6 +36,7 @@ export function checkGuestsKeptRunning(history: RunHistory): string | undefined 
       if (isAllowedBy(vmid, index, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
       if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;
       if (vmid in config.guests.canaries && cause === 'restart') return undefined;
+      if (vmid in config.guests.canaries && cause === 'shutdown' && isInCanaryStep(vmid, node, index, journal)) return undefined;
       const wentBack = isNamed(vmid) && cause === 'rollback';
       if (wentBack && (ignoresShutdown(world.guest(vmid)) || wasRestartedBeforeRollback(vmid, node, facts.slice(0, index), journal)))
         return undefined;
@@ -46,6 +47,14 @@ export function checkGuestsKeptRunning(history: RunHistory): string | undefined 
       return `${title} stopped on ${node}: ${why}`;
     })
   );
+}
+
+/** The restart of a canary may consist of a shutdown and a start. That is allowed only during its own step. */
+function isInCanaryStep(vmid: number, node: string, index: number, journal: RunHistory['journal']): boolean {
+  const types = journal.flatMap(({ at, event }) =>
+    at <= index && 'step' in event && event.step === `pve/${node}/canary-${vmid}` ? [event.type] : [],
+  );
+  return types.lastIndexOf('step.started') > types.lastIndexOf('step.done');
 }
 
 /** A guest that ignores shutdown requests can only be rolled back by stopping it forcibly. */
