@@ -1,6 +1,7 @@
 /** Defines what a decision about guests can ask for. `migration/perform.ts` carries it out. */
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestOperation, RunEvent, RunEventPayload } from '../../../model/run/event.ts';
@@ -10,6 +11,12 @@ import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { getAttempts, isLost, type GuestAttempts, type GuestRef, type NamedGuest, type Situation, type StepMemory } from './situation.ts';
 
 export type GuestAction =
+  /** Revises the plan if the drain would interrupt a guest that it does not name. This pauses a run that is bound to its plan. */
+  | { readonly kind: 'admit-guests'; readonly cluster: ClusterState }
+  /** Creates the guest's silences and runs its "before" hooks. If a hook has run, the whole observation is discarded. */
+  | { readonly kind: 'begin-disruption'; readonly guest: GuestFacts }
+  /** Leaves the decision open. It is made again once the operator's request has been read again. */
+  | { readonly kind: 'decide-again' }
   /** Journals an operation and starts its systemd unit. */
   | { readonly kind: 'start-operation'; readonly guest: GuestFacts; readonly how: GuestOperation; readonly to: string }
   | { readonly kind: 'cancel-operation'; readonly move: GuestMove; readonly why: string }
@@ -87,7 +94,9 @@ export function act(actions: readonly GuestAction[]): GuestDecision | undefined 
 
 /** Decides something only once for each observation, because its actions make the facts behind it stale. */
 export function once(situation: Situation, key: string, decide: () => readonly GuestAction[]): GuestDecision | undefined {
-  return situation.decided.has(key) ? undefined : { actions: [{ kind: 'mark-decided', key }, ...decide()] };
+  if (situation.decided.has(key)) return undefined;
+  const actions = decide();
+  return { actions: actions.some(({ kind }) => kind === 'decide-again') ? actions : [{ kind: 'mark-decided', key }, ...actions] };
 }
 
 /** Returns the first decision that one of the items needs. */

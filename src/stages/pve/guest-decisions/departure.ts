@@ -25,6 +25,7 @@ import {
 import { chooseDrainTarget } from './drain-target.ts';
 import { findGuestChange } from './guest-state.ts';
 import { getFirstGuestOperation } from './offline-move.ts';
+import { prepareOperation } from './preparation.ts';
 import {
   getMemoryReservedForHaMoves,
   getMemoryReservedForMoves,
@@ -52,7 +53,8 @@ export function decideDeparture(
     if (method === 'block') return [requestPause(situation, createBlockedPause(guest))];
     return passGate(guest, cluster, situation, () => {
       if (method !== 'shutdown') return migrate(guest, getFirstGuestOperation(method, guest), queued, cluster, situation);
-      if (!situation.observed.isCleared(guest, 'shutdown', cluster)) return [];
+      const preparation = prepareOperation(guest, 'shutdown', situation, cluster);
+      if (preparation !== undefined) return preparation;
       return [...recordShutdown(guest, guest.node, situation, guest.node === node ? undefined : node), startOperation(guest, 'shutdown')];
     });
   });
@@ -107,7 +109,9 @@ function migrate(
     return [requestPause(situation, createNoTargetPause(guest, choice.refused))];
   }
   const unblock = rememberGuest(guest.vmid, { blockedSinceMs: undefined });
-  if (isTargetBusy(choice.node, cluster, situation) || !observed.isCleared(guest, how, cluster)) return [unblock];
+  if (isTargetBusy(choice.node, cluster, situation)) return [unblock];
+  const preparation = prepareOperation(guest, how, situation, cluster);
+  if (preparation !== undefined) return preparation;
   if (how === 'halt') return [unblock, ...recordShutdown(guest, getHome(guest, situation), situation), startOperation(guest, how)];
   return [unblock, ...recordMove(guest, choice.node, situation), startOperation(guest, how, choice.node)];
 }
@@ -189,7 +193,9 @@ export function decideCapacityMove(
       if (blockers === 'not-now') return [];
       // Whether the drained node's guests fit without this move is checked when their targets are chosen.
       if (blockers[to] !== undefined) return [skipGuest(guest.vmid, blockers[to].join('; '))];
-      return observed.isCleared(guest, how, cluster) ? [...recordMove(guest, to, situation, node), startOperation(guest, how, to)] : [];
+      return (
+        prepareOperation(guest, how, situation, cluster) ?? [...recordMove(guest, to, situation, node), startOperation(guest, how, to)]
+      );
     }),
   );
 }

@@ -8,6 +8,7 @@ import { getMigrationOptions } from '../placement/targets.ts';
 import { identifyGuest, markBlocked, recordChange, rememberGuest, skipGuest, startOperation, type GuestAction } from './actions.ts';
 import { policyObstacle, requestHaMoveHome, restoreHaState } from './ha-return.ts';
 import { findDuePhase, findOnlineFallbackNode, getFirstGuestOperation } from './offline-move.ts';
+import { prepareOperation } from './preparation.ts';
 import { listCapacityObstaclesToGuestReturn } from './reserved-capacity.ts';
 import { findAutostartSinceArrival, type AwayGuest } from './return-review.ts';
 import { getAttempts, isBlockedFor, type Situation } from './situation.ts';
@@ -64,7 +65,7 @@ function moveHome(guest: GuestFacts, home: string, circumstances: InterruptionCi
   if (obstacles.length === 0) {
     const unblock = rememberGuest(vmid, { blockedSinceMs: undefined });
     const how = phase === 'move' ? 'offline-migration' : getFirstGuestOperation(method, guest);
-    return observed.isCleared(guest, how, cluster) ? [unblock, startOperation(guest, how, how === 'halt' ? node : home)] : [unblock];
+    return prepareOperation(guest, how, situation) ?? [unblock, startOperation(guest, how, how === 'halt' ? node : home)];
   }
   const why = `${home}: ${obstacles.join('; ')}`;
   // A stopped guest that cannot move home is started where it is.

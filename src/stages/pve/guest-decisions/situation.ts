@@ -27,7 +27,7 @@ export interface NamedGuest extends GuestRef {
 
 /**
  * One observation of the cluster. Most facts cost a command, so each is read only when a decision asks for it, and keeps its value until
- * the next round. See `observation.ts`.
+ * the next round. See `observation.ts`. Reading a fact changes nothing on any machine, and at most records what was seen.
  */
 export interface Observation {
   /** The operator's request to pause or cancel. */
@@ -79,8 +79,6 @@ export interface Observation {
   maintenanceGate(node: string): MachineDowntimeVerdict | undefined;
   /** Why Proxmox VE would refuse to migrate the guest, by target node. `not-now` means that it is locked or has just moved. */
   migrationBlockers(guest: GuestFacts, cluster: ClusterState): Readonly<Record<string, readonly string[]>> | 'not-now';
-  /** The last check before an operation. It is false if the run should pause, or if a hook ran, which makes the other facts stale. */
-  isCleared(guest: GuestFacts, how: GuestOperation, cluster: ClusterState): boolean;
 }
 
 export interface ObservedOperation {

@@ -35,7 +35,6 @@ import {
   type Situation,
   type TaskFailure,
 } from '../guest-decisions/situation.ts';
-import { runHooksBeforeGuestOperation } from './guest-hooks.ts';
 import { pollOperation } from './operation-watch.ts';
 import { isHeldInHaMaintenance } from './release-boundary.ts';
 import { beginRound, describeSituation, saveGuestLog, type FactReaders, type Round, type Session } from './session.ts';
@@ -102,7 +101,6 @@ function createReaders(round: Round): FactReaders {
     gate: (guest, cluster, circumstances) => assessGuestRestart(guest, cluster, context, circumstances),
     maintenanceGate: providedByStep,
     migrationBlockers: providedByStep,
-    isCleared: async (guest, how) => !(await runHooksBeforeGuestOperation(guest, how, context)),
   };
 }
 

@@ -13,6 +13,7 @@ import {
 import { requestHaServiceMigration, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { beginGuestDisruption } from '../../../engine/safety/disruptions.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import type { Argv } from '../../../ports/shell.ts';
@@ -23,9 +24,8 @@ import { getFactKey } from '../guest-decisions/observation.ts';
 import { getOperationKey, getOperationUnit } from '../guest-decisions/operation-result.ts';
 import { getAttempts, getGuestLogName, type GuestRef } from '../guest-decisions/situation.ts';
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
-import { runHooksBeforeGuestOperation } from './guest-hooks.ts';
 import { getOperationWatch } from './operation-watch.ts';
-import { saveGuestLog, type Round } from './session.ts';
+import { discardObservation, saveGuestLog, type Round } from './session.ts';
 
 /** How long a guest gets to shut down. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
@@ -34,6 +34,14 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
   const { session, facts, decided } = round;
   const { context } = session;
   switch (action.kind) {
+    case 'admit-guests':
+      return session.options.admitGuests?.(action.cluster);
+    case 'begin-disruption': {
+      const hasHookRun = await beginGuestDisruption(action.guest, findNodeInTurn(context) ?? action.guest.node, context);
+      return hasHookRun ? discardObservation(round) : undefined;
+    }
+    case 'decide-again':
+      return void facts.delete(getFactKey('request'));
     case 'start-operation':
       decided.add(getOperationKey(action.guest.vmid));
       return startGuestOperation(action.guest, action.how, action.to, context);
@@ -75,10 +83,17 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
   }
 }
 
+/** The last such step is used, because an earlier step that a pause interrupted may also still be marked as running. */
+function findNodeInTurn(context: RunContext): string | undefined {
+  const inFlight = [...context.state().steps.values()].filter(
+    ({ status, step }) => status === 'in-flight' && /^(drain|stop-guests|return)$/.test(step.kind),
+  );
+  return inFlight.at(-1)?.step.node;
+}
+
 /** The operation is journaled first, and then runs as a transient systemd unit on the guest's node. */
 async function startGuestOperation(guest: GuestFacts, how: GuestOperation, to: string, context: RunContext): Promise<void> {
   const { vmid, kind, node: from } = guest;
-  await runHooksBeforeGuestOperation(guest, how, context);
   const memory = guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {};
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });

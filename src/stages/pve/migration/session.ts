@@ -4,6 +4,7 @@ import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { initialGuestPollState, type GuestPollState } from '../discovery/polling.ts';
 import type { RefreshedClusterState } from '../discovery/refresh.ts';
@@ -21,6 +22,7 @@ export interface SessionOptions {
   listGuests?(upcoming: readonly GuestFacts[] | undefined): Promise<RefreshedClusterState>;
   /** Called when `qm` or `pct` has reported success, before the guest's state is verified. */
   onCommandSuccess?(move: GuestMove): void;
+  admitGuests?(cluster: ClusterState): Promise<void>;
   repeatMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
   withdrawMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
 }
@@ -56,6 +58,14 @@ export function createSession(context: RunContext, options: SessionOptions = {})
 
 export function beginRound(session: Session): Round {
   return { session, facts: new Map(), decided: new Set(), statusQueries: new Map() };
+}
+
+/** Makes the round read all facts and list the guests again, because an action has taken a long time. */
+export function discardObservation({ session, facts, decided, statusQueries }: Round): void {
+  facts.clear();
+  decided.clear();
+  statusQueries.clear();
+  session.lastPoll = initialGuestPollState;
 }
 
 export function describeSituation({ session: { context, memory }, facts, decided }: Round): Situation {

@@ -1,5 +1,4 @@
 /** The steps that empty a node. They set the goal `off-node`. */
-import { isPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
 import { admitGuestsOfStep } from '../../../engine/planning/admit-step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
@@ -11,7 +10,6 @@ import { ensureStorageServersLocated, refreshClusterState } from '../discovery/r
 import { formatManualDrainAdvice, listDrainObstacles } from '../guest-decisions/drain-obstacles.ts';
 import { assessEvacuation } from '../guest-decisions/evacuation-status.ts';
 import { limitToPrefetchBatch, listFirstGuestsToMove } from '../migration/drain-prefetch.ts';
-import { runHooksBeforeGuestOperation } from '../migration/guest-hooks.ts';
 import { getMigrationResultsByStep, guestMoverPollIntervalMs, moveGuests } from '../migration/mover.ts';
 import { evaluate, evaluateIfReadable } from '../migration/observe.ts';
 import {
@@ -90,15 +88,12 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
       ]);
       return listed;
     },
+    admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     readers: {
       maintenanceGate: (node) => assessPendingHaMaintenance(node, context),
       migrationBlockers: (guest, cluster) => getMigrationBlockersByNode(guest, cluster, preconditions),
-      isCleared: async (guest, how, cluster) => {
-        await admitGuestsOfStep(step, cluster, context);
-        return !(await runHooksBeforeGuestOperation(guest, how, context)) && !(await isPauseOrCancelRequested(context));
-      },
     },
   });
 }

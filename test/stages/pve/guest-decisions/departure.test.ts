@@ -33,7 +33,13 @@ import { monotonicNowMs } from './situations.ts';
 const guests = [on('pve1', 101)];
 const noTarget = { guests, nodes: [node('pve2', { online: false }), node('pve3', { online: false })] };
 const onlyPve2 = { nodes: [node('pve3', { online: false })] };
-const notCleared = { isCleared: () => false };
+const prepares = (vmid: number, ...disruption: readonly string[]) => [
+  `remember ${vmid} blockingWork=undefined`,
+  'admit-guests',
+  ...disruption,
+  `once preparation:${vmid}`,
+  'decide-again',
+];
 const visitor = change('guest-moved', 101, 'pve3', { to: 'pve1' });
 const shutdown = { guests, policies: { 101: 'shutdown' } };
 const restart = { guests, policies: { 101: 'restart' } };
@@ -108,8 +114,10 @@ testDecisions([
     'once departure:101',
     'pause reboot.unsafe: vm 101 cannot be taken offline safely | it has a vote | move it; then: proxroll resume',
   ],
-  ['no shutdown without the last check', { ...shutdown, facts: { isCleared: (_guest, how) => how !== 'shutdown' } }, ...passesGate(101)],
-  ['no migration without the last check', { guests, facts: notCleared }, ...findsTarget(101)],
+  ['a shutdown is admitted and announced first', { ...shutdown, isUnprepared: true }, ...prepares(101, 'begin-disruption 101')],
+  ['so is the shutdown for a move', { ...restart, isUnprepared: true }, ...prepares(101, 'begin-disruption 101')],
+  ['so is the restart of a container', { guests: [on('pve1', 201)], isUnprepared: true }, ...prepares(201, 'begin-disruption 201')],
+  ['a live migration needs no hook or silence', { guests, isUnprepared: true }, ...prepares(101)],
   ['waits while Proxmox VE cannot be asked', { guests, facts: { migrationBlockers: () => 'not-now' } }, ...passesGate(101)],
   [
     'the next guest is considered once one has to wait',
@@ -216,7 +224,7 @@ testDecisions([
     'restart-migration 211 pve2>pve3',
   ],
   ['it waits while Proxmox VE cannot be asked', { ...inTheWay(111), facts: { migrationBlockers: () => 'not-now' } }, ...passesGate(111)],
-  ['it needs the last check', { ...inTheWay(111), facts: notCleared }, ...passesGate(111)],
+  ['it is prepared first', { ...inTheWay(111), isUnprepared: true }, ...prepares(111)],
   [
     'it is skipped if Proxmox VE refuses it',
     { ...inTheWay(111), facts: { migrationBlockers: () => ({ pve3: ['a', 'b'] }) } },

@@ -182,7 +182,6 @@ export function buildDrainSituation(given: Given): Situation {
       gate: () => ({ kind: 'proceed' }),
       maintenanceGate: () => undefined,
       migrationBlockers: () => ({}),
-      isCleared: () => true,
       autostart: () => undefined,
       ...given.facts,
     },
@@ -217,6 +216,10 @@ function summariseAction(action: GuestAction): string {
   switch (action.kind) {
     case 'start-operation':
       return `${action.how} ${action.guest.vmid} ${action.guest.node}>${action.to}`;
+    case 'admit-guests':
+      return action.kind;
+    case 'begin-disruption':
+      return `${action.kind} ${action.guest.vmid}`;
     case 'cancel-operation':
       return `cancel ${action.move.vmid}: ${action.why}`;
     case 'save-log':

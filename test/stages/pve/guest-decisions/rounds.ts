@@ -172,7 +172,6 @@ export function situate(world: World): Situation {
     isHeldInMaintenance: () => false,
     isHaResource: () => true,
     gate: () => ({ kind: 'proceed' }),
-    isCleared: () => true,
     ...world.facts,
   };
   return buildSituation({ ...world, cluster, facts });

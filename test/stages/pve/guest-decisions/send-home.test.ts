@@ -51,10 +51,12 @@ testReturns([
     waiting,
   ],
   [
-    'starts nothing if a hook has just run',
-    { ...away, facts: { isCleared: () => false } },
-    'remember 101 blockedSinceMs=undefined',
-    waiting,
+    'announces the restart of a container, and then decides again',
+    { guests: [on('pve2', 201)], journal: movedAway(201), isUnprepared: true },
+    'begin-disruption',
+    'decide-again',
+    ...moveHome(201, 'pve2>pve1', 'restart-migration'),
+    notBack(201),
   ],
   [
     'hands a guest to HA that someone has added to it',

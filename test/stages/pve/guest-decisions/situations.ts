@@ -4,6 +4,7 @@ import { replayJournalEntries } from '../../../../src/engine/journal/run-state-r
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../../../src/model/query-result.ts';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
+import { getPreparationKey } from '../../../../src/stages/pve/guest-decisions/preparation.ts';
 import type { GuestAttempts, Observation, Situation, StepMemory } from '../../../../src/stages/pve/guest-decisions/situation.ts';
 import { clusterState, config, takenAtMs } from '../../../builders.ts';
 
@@ -26,6 +27,8 @@ export interface SituationInput extends Partial<Pick<Situation, 'cachedCluster' 
   readonly memory?: Partial<Omit<StepMemory, 'guests'>>;
   readonly attempts?: Readonly<Record<number, Partial<GuestAttempts>>>;
   readonly decided?: readonly string[];
+  /** Unless this is set, the operations on all guests have been prepared. */
+  readonly isUnprepared?: true;
 }
 
 const began: RunEvent = { type: 'run.began', run: 'r1', node: 'pve1', bootId: 'b1', version: '0.4.0', cluster: 'prod', only: [] };
@@ -58,6 +61,6 @@ export function buildSituation(input: SituationInput = {}): Situation {
     observed: new Proxy(facts as Observation, {
       get: (known, name: keyof Observation) => known[name] ?? (() => assert.fail(`the decision asked for the fact "${name}"`)),
     }),
-    decided: new Set(input.decided),
+    decided: new Set([...(input.decided ?? []), ...(input.isUnprepared ? [] : valueOrDefault(cluster.guests, []).map(getPreparationKey))]),
   };
 }

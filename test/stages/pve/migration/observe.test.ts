@@ -33,7 +33,7 @@ async function migrate(harness: EngineHarness): Promise<GuestMove> {
   return harness.context.state().guests[0] ?? assert.fail('no move');
 }
 
-test('reads each fact from the cluster', async () => {
+test('reads each fact from the cluster, and changes nothing', async () => {
   const harness = await EngineHarness.fromScenario(
     'guests: { 110: { kind: lxc, on: pve2 }, 111: { on: pve3, ha: {} }, 112: { on: pve3, ha: {} } }',
   );
@@ -54,7 +54,6 @@ test('reads each fact from the cluster', async () => {
     areResources: [observed.isHaResource(vm), observed.isHaResource({ ...vm, vmid: 111 })],
     tasks: observed.tasks().length,
     gate: observed.gate(getGuest(harness, 102), cluster, {}).kind,
-    isCleared: observed.isCleared(getGuest(harness, 102), 'shutdown', cluster),
   }));
   assert.deepEqual(facts, {
     request: 'pause',
@@ -71,8 +70,8 @@ test('reads each fact from the cluster', async () => {
     areResources: [false, true],
     tasks: 0,
     gate: 'proceed',
-    isCleared: true,
   });
+  assert.deepEqual(harness.changingCommands, []);
 });
 
 test('leaves some facts to the step, and fails if the step does not provide them', async () => {
@@ -134,14 +133,6 @@ test('describes what the HA manager is moving', async () => {
   await harness.runByHand('pve1', 'ha-manager', 'crm-command', 'migrate', 'vm:102', 'pve3');
   await harness.advance(20_000);
   assert.match((await read(harness, (observed) => observed.haActivity('pve2'))) ?? '', /102/);
-});
-
-test('does not clear a guest whose hook has just run, because the other facts are then stale', async () => {
-  const harness = await EngineHarness.fromScenario(`
-nodes: { pve1: { files: { /usr/local/sbin/note: "#!/bin/sh\\nexit 0\\n" } } }
-config: { hooks: { note: { for: guests, before: /usr/local/sbin/note } } }`);
-  const ask = () => read(harness, (observed) => observed.isCleared(getGuest(harness, 102), 'shutdown', harness.context.getClusterState()));
-  assert.deepEqual([await ask(), await ask()], [false, true]);
 });
 
 test('lists the guests only if it is time or a cluster file has changed', async () => {

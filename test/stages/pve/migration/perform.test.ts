@@ -77,12 +77,34 @@ test('journals what is known of the memory and the status, and gives each attemp
   assert.equal(round.decided.size, 1);
 });
 
-test('does not stop a guest whose hook fails', async () => {
-  const { harness, perform, getGuest } = await createFixture(`
+test('discards the observation only if a hook has run', async () => {
+  const { round, perform, getGuest } = await createFixture(`
+nodes: { pve1: { files: { /usr/local/sbin/note: "#!/bin/sh\\nexit 0\\n" } } }
+config: { hooks: { note: { for: guests, before: /usr/local/sbin/note } } }`);
+  const beginDisruption = async () => {
+    round.facts.set('request:', 'nothing');
+    round.decided.add('stall');
+    await perform({ kind: 'begin-disruption', guest: getGuest(102) });
+    return [round.facts.size, round.decided.size];
+  };
+  assert.deepEqual(await beginDisruption(), [0, 0]);
+  assert.deepEqual(await beginDisruption(), [1, 1]);
+});
+
+test('reads the request again before a decision is repeated', async () => {
+  const { harness, round, perform } = await createFixture();
+  const readRequest = () => harness.drive(evaluate(({ observed }) => observed.request(), round));
+  assert.equal(await readRequest(), 'nothing');
+  await harness.drive(harness.request('pause'));
+  await perform({ kind: 'decide-again' });
+  assert.equal(await readRequest(), 'pause');
+});
+
+test('pauses if the hook of a guest fails', async () => {
+  const { perform, getGuest } = await createFixture(`
 nodes: { pve1: { files: { /usr/local/sbin/refuse: "#!/bin/sh\\nexit 1\\n" } } }
 config: { hooks: { refuse: { for: guests, before: /usr/local/sbin/refuse } } }`);
-  await assert.rejects(perform({ kind: 'start-operation', guest: getGuest(102), how: 'shutdown', to: 'pve2' }), { code: 'hook.failed' });
-  assert.equal(harness.countCommands(/qm shutdown/), 0);
+  await assert.rejects(perform({ kind: 'begin-disruption', guest: getGuest(102) }), { code: 'hook.failed' });
 });
 
 test('cancels a migration, remembers why, and saves its log', async () => {
