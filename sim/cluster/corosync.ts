@@ -73,7 +73,7 @@ export class SimCorosync {
   join(node: SimNode, ms: number): void {
     const { bootId } = node;
     this.#world.timers.after(ms, () => {
-      if (node.joined || node.power === 'off' || node.cut || node.bootId !== bootId) return;
+      if (node.joined || node.power === 'off' || node.cut || node.bootId !== bootId || node.sickUnits.has('corosync')) return;
       node.joined = true;
       node.hasReachedCorosync = true;
       node.metricsFromMs = this.#world.timers.now() + this.#world.latencies.firstMetricsMs;

@@ -28,6 +28,52 @@ function afterBootOf(world: World, kernel: string, afterMs: number, show: (node:
   });
 }
 
+/** Calls `undo` once, when the node next goes down. */
+function untilNextBoot(world: World, node: SimNode, undo: () => void): void {
+  let isUndone = false;
+  world.log.listen(({ event }) => {
+    if (isUndone || event.type !== 'node.down' || event.node !== node.name) return;
+    isUndone = true;
+    undo();
+  });
+}
+
+/** Builds a fault that breaks a part of each node that runs the kernel, until that node boots again. */
+function damageNodes(title: string, { kernel, after = 0 }: DamageTiming, damage: (node: SimNode, world: World) => void): Fault {
+  return {
+    title: `with kernel ${kernel}, ${title}`,
+    inject: ({ world }) =>
+      afterBootOf(world, kernel, after, (node) => {
+        node.kernelDamage = [...node.kernelDamage, () => damage(node, world)];
+        damage(node, world);
+      }),
+  };
+}
+
+interface DamageTiming {
+  readonly kernel: string;
+  /** The time after the boot, in milliseconds. */
+  readonly after?: number | undefined;
+}
+
+/** Undoes every repair of what a running kernel has broken. */
+export function restoreKernelDamage({ nodes }: World): void {
+  for (const node of nodes) for (const damage of node.kernelDamage) damage();
+}
+
+function degradePool(node: SimNode, world: World): void {
+  if (node.zfs !== 'healthy') return;
+  node.zfs = 'degraded';
+  untilNextBoot(world, node, () => (node.zfs = 'healthy'));
+}
+
+function stopCorosync(node: SimNode, { corosync, clustered, latencies }: World): void {
+  if (!clustered) return;
+  node.sickUnits.set('corosync', 'failed');
+  corosync.leave(node, latencies.leaveMs);
+  corosync.changed();
+}
+
 const regressionFaults = {
   hangsAtBoot: (kernel: string): Fault => ({
     title: `kernel ${kernel} hangs as it boots`,
@@ -37,7 +83,11 @@ const regressionFaults = {
   }),
   hasNoNetwork: (kernel: string): Fault => ({
     title: `kernel ${kernel} leaves a node without network`,
-    inject: ({ world }) => afterBootOf(world, kernel, 0, ({ name }) => world.cut(name, true)),
+    inject: ({ world }) =>
+      afterBootOf(world, kernel, 0, (node) => {
+        world.cut(node.name, true);
+        untilNextBoot(world, node, () => world.timers.after(0, () => world.cut(node.name, false)));
+      }),
   }),
   crashes: (kernel: string, afterMs: number): Fault => ({
     title: `kernel ${kernel} crashes after some time`,
@@ -75,6 +125,7 @@ const regressionFaults = {
 } as const;
 
 const kernelShape = { kernel: z.string() };
+const damageShape = { ...kernelShape, after: timeSpanSchema.optional() };
 const packageShape = { package: z.string(), version: z.string() };
 const guestShape = { regression: z.enum(['guests-do-not-start', 'guests-do-not-boot']), guests: z.array(faultVmidSchema).min(1) };
 
@@ -91,6 +142,33 @@ export const regressionFaultSyntax = [
   defineFaultSyntax({ regression: z.literal('logs-error'), ...kernelShape, after: timeSpanSchema, says: z.string() }, (fields) =>
     regressionFaults.logsError(fields.kernel, fields.after, fields.says),
   ),
+  defineFaultSyntax({ regression: z.literal('osds-do-not-start'), ...damageShape }, (fields) =>
+    damageNodes('OSDs do not run', fields, (node) => (node.osdsDown = true)),
+  ),
+  defineFaultSyntax({ regression: z.literal('loses-a-pool-disk'), ...damageShape }, (fields) =>
+    damageNodes('a disk of the ZFS pool is missing', fields, degradePool),
+  ),
+  defineFaultSyntax({ regression: z.literal('stays-outside-the-cluster'), ...damageShape }, (fields) =>
+    damageNodes('corosync fails', fields, stopCorosync),
+  ),
+  defineFaultSyntax({ regression: z.literal('loses-storage'), ...damageShape, storage: z.string() }, (fields) =>
+    damageNodes(`storage ${fields.storage} is lost`, fields, (node) => node.missingStorages.add(fields.storage)),
+  ),
+  defineFaultSyntax({ regression: z.literal('fails-unit'), ...damageShape, unit: z.string() }, (fields) =>
+    damageNodes(`${fields.unit} fails`, fields, (node) => node.sickUnits.set(fields.unit, 'failed')),
+  ),
+  defineFaultSyntax({ regression: z.literal('loses-link'), ...damageShape, link: z.string() }, (fields) =>
+    damageNodes(`${fields.link} is down`, fields, (node) => node.downLinks.add(fields.link)),
+  ),
   defineFaultSyntax({ ...guestShape, ...kernelShape }, buildGuestRegression),
   defineFaultSyntax({ ...guestShape, ...packageShape }, buildGuestRegression),
 ];
+
+/** Lists each value of `regression` that a kernel can have, with the other keys that it needs. */
+export function listKernelSymptoms(): readonly { readonly regression: string; readonly keys: readonly string[] }[] {
+  return regressionFaultSyntax.flatMap(({ shape: { regression, kernel, ...others } }) => {
+    if (kernel === undefined) return [];
+    const names = regression instanceof z.ZodEnum ? regression.options : regression instanceof z.ZodLiteral ? [regression.value] : [];
+    return names.map((name) => ({ regression: String(name), keys: Object.keys(others) }));
+  });
+}

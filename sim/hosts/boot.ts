@@ -75,6 +75,7 @@ export class BootSimulator {
     node.hung = false;
     node.rebootBlocked = false;
     node.sickUnits.clear();
+    node.kernelDamage = [];
     world.corosync.leave(node, how === 'reboot' || how === 'shutdown' ? world.latencies.leaveMs : world.latencies.silentMs);
     world.ha.nodeDown(node);
     world.corosync.changed();

@@ -123,6 +123,8 @@ export class SimNode {
   onceEntry: string | undefined;
   /** Kernels that hang during boot. */
   readonly badKernels = new Set<string>();
+  /** What the running kernel has broken. Each function breaks it again, because no repair lasts before the next boot. */
+  kernelDamage: readonly (() => void)[] = [];
   /** True if corosync is running and the node is in the cluster's main partition. */
   joined = true;
   /** True once pmxcfs has connected to corosync. Until then, its member list looks like that of a standalone node. */

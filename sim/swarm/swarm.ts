@@ -10,6 +10,7 @@ import { pauseEdits } from '../operator/pause-edits.ts';
 import { agentFaults } from '../faults/agent.ts';
 import { type FaultContext, injectFault } from '../faults/fault.ts';
 import { restoreOriginalFile } from '../faults/node.ts';
+import { restoreKernelDamage } from '../faults/regression.ts';
 import { listServedStorageIds, restartsWithout } from '../faults/restart-damage.ts';
 import type { SeededRandom, RandomStream } from '../runtime/random.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../runtime/shell.ts';
@@ -224,4 +225,5 @@ export function healAllFaults({ world, agent }: FaultContext): void {
     guest.failingSnapshotOperations.clear();
     guest.refusal = undefined;
   }
+  restoreKernelDamage(world);
 }
