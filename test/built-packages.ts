@@ -47,7 +47,7 @@ test('service install creates the same files as the Debian package, apart from t
           const content = readFileSync(join(root, path));
           const text = String(path.endsWith('.gz') ? gunzipSync(content) : content)
             .replace('# Installed by "proxroll service install".\n', '')
-            .replace(`/usr/bin/node ${packageFolder}/dist/proxroll.mjs`, '/usr/bin/proxroll');
+            .replaceAll(`/usr/bin/node ${packageFolder}/dist/proxroll.mjs`, '/usr/bin/proxroll');
           // Debian 12's debhelper installs units below /lib, which is a link to /usr/lib.
           return [path.replace(/^lib\//, 'usr/lib/'), { text, mode: statSync(join(root, path)).mode }];
         }),

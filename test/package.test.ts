@@ -88,14 +88,19 @@ test('a paused or blocked run shows as failed and is not restarted', () => {
   );
 });
 
-test('kills and restarts only a stalled run', () => {
+test('resumes the run of a service that was killed or hung, but not of one that exited or is being stopped', () => {
   const unit = directives('proxroll.service');
   const [, script = ''] = /^ExecStopPost=\/bin\/sh -c '(.*)'$/m.exec(unit.join('\n')) ?? [];
-  const after = (result: string) =>
-    execFileSync('/bin/sh', ['-c', script.replace('exec ', 'echo ')], { env: { SERVICE_RESULT: result }, encoding: 'utf8' });
+  const echoing = `systemctl() { echo "$JOB"; }; ${script.replace('exec ', 'echo ').replace('/usr/bin/', 'echo ')}`;
+  const after = (EXIT_CODE: string, EXIT_STATUS: string, JOB = '') =>
+    execFileSync('/bin/sh', ['-c', echoing], { env: { EXIT_CODE, EXIT_STATUS, JOB, PROXROLL_ARGS: '-c /etc/a.yaml' }, encoding: 'utf8' });
   // The resume unit checks whether there is a run to resume.
-  assert.equal(after('watchdog'), 'systemctl start --no-block proxroll-resume.service\n');
-  for (const result of ['success', 'exit-code', 'signal', 'timeout']) assert.equal(after(result), '');
+  const resume = 'systemctl start --no-block proxroll-resume.service\n';
+  assert.equal(after('killed', 'KILL'), `proxroll run --killed-by KILL -c /etc/a.yaml\n${resume}`);
+  assert.equal(after('dumped', 'ABRT'), `proxroll run --killed-by ABRT -c /etc/a.yaml\n${resume}`);
+  assert.equal(after('killed', 'HUP'), `proxroll run --killed-by HUP -c /etc/a.yaml\n${resume}`);
+  assert.deepEqual([after('exited', '0'), after('exited', '4'), after('killed', 'TERM'), after('', '')], ['', '', '', '']);
+  assert.equal(after('killed', 'KILL', '4711'), '');
   assert.ok(directives('proxroll-resume.service').includes('ConditionPathExists=/var/lib/proxroll/unfinished'));
   for (const line of [/^WatchdogSec=\d+min$/, /^NotifyAccess=all$/]) assert.ok(unit.some((one) => line.test(one)));
 });

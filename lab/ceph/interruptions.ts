@@ -10,7 +10,9 @@ import type { LabCluster } from '../cluster/lab-cluster.ts';
 /** This node has two OSDs, a manager and a metadata server, and does not run proxroll. */
 const node = 'pve3';
 
-const killScript = 'systemctl kill --signal=KILL proxroll.service; while systemctl is-active --quiet proxroll.service; do sleep 0.1; done';
+/** The resume unit is masked meanwhile, so that the run stays interrupted until the operator's next command. */
+const killScript = `systemctl mask --runtime proxroll-resume.service; systemctl kill --signal=KILL proxroll.service
+until systemctl is-failed --quiet proxroll.service; do sleep 0.1; done; systemctl unmask --runtime proxroll-resume.service`;
 const cancelScript = 'proxroll cancel --no-follow';
 
 export async function verifyCancelWithStoppedOsds({ cluster }: CephFixture): Promise<readonly Verdict[]> {

@@ -53,3 +53,6 @@ if [ "$pid" != 0 ]; then ${peakMemoryScript}; else echo "jobs $(systemctl list-j
   );
   return { phase, memoryMib };
 }
+
+/** Proofs that kill the service many times run this before each kill, so that the run does not pause for being killed too often. */
+export const resetKillCountScript = 'rm -f /var/lib/proxroll/runs/*/kills.json';

@@ -11,7 +11,7 @@ import { LabCluster } from '../cluster/lab-cluster.ts';
 import { installProxroll } from '../operator/install.ts';
 import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
 import { printHeading, printSection, formatSeconds, formatVerdicts } from '../verification/report.ts';
-import { parsePeakMemoryMib, peakMemoryScript, runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
+import { parsePeakMemoryMib, peakMemoryScript, resetKillCountScript, runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
 import { guestPatchingCases, unconfiguredGuest, type GuestPatchingCase } from './cases.ts';
@@ -174,6 +174,7 @@ async function grantGuestSshAccess(cluster: LabCluster, { address, guest }: Boot
 const killScript = `pid=$(systemctl show --property=MainPID --value proxroll.service)
 [ "$pid" != 0 ] || exit 3
 ${peakMemoryScript}
+${resetKillCountScript}
 systemctl kill -s KILL proxroll.service
 while [ "$(systemctl show --property=MainPID --value proxroll.service)" = "$pid" ]; do sleep 0.02; done
 systemctl reset-failed proxroll.service; systemctl start proxroll.service`;

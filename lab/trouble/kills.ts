@@ -10,6 +10,7 @@ import { pollUntil } from '../hosts/ssh.ts';
 import { createVerdict } from '../verification/verdict.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import { resumeUntilFinished, skipRepair } from '../operator/resume.ts';
+import { resetKillCountScript } from '../operator/service.ts';
 import { readLatestJournalEntries, describeRunningSteps, waitForJournalEvent } from '../verification/journal.ts';
 import { verifyFinalState } from './final-state.ts';
 import { createClusterFixture, runOnOwnNode, logWithElapsedTime } from './fixture.ts';
@@ -125,7 +126,7 @@ const startServiceScript =
  */
 async function killAndStart(fixture: ClusterFixture, processStartMs: number): Promise<Kill | undefined> {
   const { cluster, carrier } = fixture;
-  const kill = 'systemctl kill -s KILL proxroll.service';
+  const kill = `${resetKillCountScript}; systemctl kill -s KILL proxroll.service`;
   const gone = 'while [ "$(systemctl show --property=MainPID --value proxroll.service)" = "$pid" ]; do sleep 0.02; done';
   const script = `pid=$(systemctl show --property=MainPID --value proxroll.service)
 if [ "$pid" = 0 ]; then exit 3; fi

@@ -13,6 +13,11 @@ export interface FaultProof {
 export const faultProofs: readonly FaultProof[] = [
   { name: 'kills', title: 'proxroll killed at twenty points in a run', prove: async () => (await import('./kills.ts')).proveKills },
   {
+    name: 'killed-service',
+    title: 'the service is stopped, killed too often, and killed once with nobody to help',
+    prove: async () => (await import('./killed-service.ts')).proveKilledService,
+  },
+  {
     name: 'unplug-own',
     title: 'the local node loses power during its drain, its upgrade and its reboot',
     prove: async () => (await import('./unplug-own.ts')).proveUnplugOwn,

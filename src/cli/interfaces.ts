@@ -177,6 +177,8 @@ export interface CliActions {
   observe(): Promise<PlanResult & { readonly record: PlanningRecord }>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
+  /** Records that a signal has killed the service. The receivers are notified unless the run simply resumes. */
+  reportKilledService(signal: string, onEvent: StartRunOptions['onEvent']): Promise<void>;
   /**
    * Returns the last attempt to start a run, if that attempt is still waiting or was refused. Returns `undefined` if a run has started or
    * resumed since then.

@@ -59,6 +59,14 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   return exit;
 }
 
+/** `proxroll.service` calls this after its main process was killed. An invalid configuration must not keep the kill from being counted. */
+export async function handleKilledService(session: CliSession, signal: string): Promise<void> {
+  const actions = await session.connectForControl();
+  await actions.reportKilledService(signal, (entry, state) => {
+    for (const line of formatRunLogLines(entry.event, state, session.globals.debug)) session.print(addJournaldPriority(line));
+  });
+}
+
 /**
  * Formats a log line that explains proxroll's exit code. The line is needed because systemd logs its own misleading name for the code, such
  * as `status=4/NOPERMISSION`.

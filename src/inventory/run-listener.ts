@@ -37,6 +37,7 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
     onOperatorNeeded: ignore,
     onLostDrain: ignore,
     onError: ignore,
+    onKilled: ignore,
     waitForPending: () => Promise.resolve(),
   };
 }

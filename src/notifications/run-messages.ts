@@ -236,6 +236,11 @@ const failureWordings = {
   },
   'not-started': { outcome: 'not started because of an error', text: 'No run was started.', next: 'fix the cause and try again' },
   'not-resumable': { outcome: 'the service ended with an error', text: '', next: 'see what became of the run: proxroll status' },
+  killed: {
+    outcome: 'the service was killed',
+    text: 'No run was active. A run that was about to begin is not started again.',
+    next: 'see the last run: proxroll status',
+  },
 } as const;
 
 /** Builds the notification that the service exited with an error. */

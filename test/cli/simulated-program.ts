@@ -178,6 +178,12 @@ export class SimulatedProgram {
     return this.#driven(Promise.race([condition.then(() => true), this.#carried.done.then(() => false)]));
   }
 
+  /** Kills the service that works in the background. Nothing starts it again. */
+  killService(): void {
+    this.#carried?.kill();
+    this.#carried?.retire();
+  }
+
   /** Waits for the service that a command has started. */
   async ends(): Promise<ExitCode | undefined> {
     return this.#carried === undefined ? undefined : this.#driven(this.#carried.done);

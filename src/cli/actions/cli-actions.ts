@@ -57,6 +57,7 @@ import { createHoldActions } from './hold-actions.ts';
 import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
+import { reportKilledService } from './killed-service.ts';
 import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
 import { createLostDrainActions } from './lost-drain-actions.ts';
 import { createRejectionActions } from './rejection-actions.ts';
@@ -155,6 +156,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
             warn,
             ...omitUndefined({ by: (await readAndClearRequestingUser(store)) ?? caller }),
           }),
+    reportKilledService: (signal, onEvent) => reportKilledService(runtime.ports, signal, onEvent, dependencies),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => listener.flush(getStopSignal().aborted),
     startService: async ({ undrain, ...request }) => {

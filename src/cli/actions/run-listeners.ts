@@ -115,6 +115,7 @@ export function createNotificationListener(
       notifyEnd(message, markIfInterrupted(latest, false));
       recordAlarm(message, latest);
     },
+    onKilled: (why) => notify(buildRunFailedNotification(origin, clock.now(), why, 'killed')),
     waitForPending: () => pending.then(() => notifier.flush(flushTimeoutMs)),
     flush: (isUrgent) => pending.then(() => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs)),
   };
@@ -134,6 +135,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onOperatorNeeded: (state, occasion) => listeners.forEach((listener) => listener.onOperatorNeeded(state, occasion)),
     onLostDrain: (drain, status) => listeners.forEach((listener) => listener.onLostDrain(drain, status)),
     onError: (error, canResume) => listeners.forEach((listener) => listener.onError(error, canResume)),
+    onKilled: (why) => listeners.forEach((listener) => listener.onKilled(why)),
     waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),
     flush: async (isUrgent) => void (await Promise.all(listeners.map((listener) => listener.flush(isUrgent)))),
   };

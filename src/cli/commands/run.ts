@@ -17,7 +17,7 @@ import { printRunOutcome } from '../run-outcome.ts';
 import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { predictWhetherRunMayStart } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
-import { runAsSystemdService } from '../service-mode.ts';
+import { handleKilledService, runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
@@ -37,6 +37,7 @@ interface RunOptions extends NodeAndStageFilterOptions {
   readonly rollback?: string;
   readonly package?: string;
   readonly replace?: string;
+  readonly killedBy?: string;
   readonly json?: true;
 }
 
@@ -59,6 +60,9 @@ export function addRunCommand(program: Command, session: CliSession): void {
     )
     .addOption(new Option('--package <name>', 'with --rollback: the package to downgrade').hideHelp())
     .addOption(new Option('--replace <run>', 'with --rollback: the unfinished run to end first').hideHelp())
+    .addOption(
+      new Option('--killed-by <signal>', 'with --service: only record that the service was killed').hideHelp().implies({ service: true }),
+    )
     .action(async (targets: readonly string[], options: RunOptions) => {
       if (options.rollback === undefined && (options.package ?? options.replace) !== undefined)
         throw new CommandRefusedError(
@@ -69,6 +73,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
       session.setRunScope(options, options.service ? targets.map(decodeServiceTarget) : targets);
       if (options.service) {
         session.inService = true;
+        if (options.killedBy !== undefined) return handleKilledService(session, options.killedBy);
         session.exit = await runAsSystemdService(session, options.node ?? [], toTrigger(options));
       } else if (options.dryRun) await dryRun(session, options);
       else await startAndFollow(session, options);

@@ -141,6 +141,12 @@ export async function writeResumeMarker(store: StateStore, run: string): Promise
   await store.write(markerPath, `${run}\n`);
 }
 
+/** Returns the run that the resume marker names, if there is one. */
+export async function readResumeMarker(store: StateStore): Promise<string | undefined> {
+  const run = (await store.read(markerPath))?.trim();
+  return run === '' ? undefined : run;
+}
+
 export async function removeResumeMarker(store: StateStore): Promise<void> {
   await store.remove(markerPath);
 }
@@ -152,8 +158,8 @@ export async function removeResumeMarker(store: StateStore): Promise<void> {
  * @returns The run whose marker was removed.
  */
 export async function removeStaleResumeMarker(store: StateStore): Promise<RunState | undefined> {
-  const run = (await store.read(markerPath))?.trim();
-  if (run === undefined || run === '') return undefined;
+  const run = await readResumeMarker(store);
+  if (run === undefined) return undefined;
   const found = await readRun(store, run);
   if (!found.readable || found.state.phase === 'running') return undefined;
   await removeResumeMarker(store);

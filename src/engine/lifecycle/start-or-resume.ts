@@ -12,7 +12,7 @@ import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { waitUntilRunMayStart } from '../safety/await-admission.ts';
-import { completeCancellationAdvice, executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
+import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest, sendControlRequest } from './control-requests.ts';
 import { findCounterAheadOfClock } from '../journal/counter.ts';
@@ -49,7 +49,8 @@ import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/retry.ts';
 import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
-import { readAndClearUndrainRequest, withUndrainAdvice } from './undrain-request.ts';
+import { readAndClearUndrainRequest } from './undrain-request.ts';
+import { pauseWithoutClusterLock } from './pause-without-lock.ts';
 import { releaseLockOfEndedDrain } from './lost-drain.ts';
 import { createWaitContext } from '../steps/wait.ts';
 import { isAtOrAfter, type Timeline } from '../../model/time/age.ts';
@@ -306,19 +307,6 @@ async function markLockAsDrain(
     if (!(error instanceof PauseError)) throw error;
     return pauseWithoutClusterLock(error, journal, runtime.ports.store);
   }
-}
-
-/** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
-async function pauseWithoutClusterLock({ code, reason }: PauseError, journal: Journal, store: StateStore): Promise<RunExecutionResult> {
-  const isCancelling = (await readCancelRequest(store)) !== undefined;
-  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.advice.replace(/proxroll resume$/, 'proxroll cancel');
-  await journal.record({
-    type: 'run.paused',
-    code,
-    ...(isCancelling ? { ...reason, advice: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
-  });
-  if (!isCancelling) await removeResumeMarker(store);
-  return { kind: 'paused', state: journal.state };
 }
 
 /**

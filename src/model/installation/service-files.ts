@@ -56,5 +56,5 @@ export const supportFiles: readonly SupportFile[] = [
  * @param command The paths of Node.js and the program. They must not contain characters that systemd would interpret.
  */
 export function renderInstalledUnit(packagedUnit: string, command: readonly string[]): string {
-  return `${installedUnitMarker}\n${packagedUnit.replaceAll('=/usr/bin/proxroll ', `=${command.join(' ')} `)}`;
+  return `${installedUnitMarker}\n${packagedUnit.replaceAll('/usr/bin/proxroll ', `${command.join(' ')} `)}`;
 }

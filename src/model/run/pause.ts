@@ -53,6 +53,7 @@ const traitsByPauseCode = {
   'window.closed': { affectsWholeRun: true, severity: 'warning' },
   'run.deadline': { affectsWholeRun: true, severity: 'warning' },
   'lock.lost': { affectsWholeRun: true },
+  'service.killed': { affectsWholeRun: true },
   'cluster.unready': { affectsWholeRun: true },
   asked: { affectsWholeRun: true, severity: 'info' },
 } as const satisfies Readonly<Record<string, PauseTraits>>;

@@ -192,6 +192,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
       "This run's lock in `/etc/pve/priv/lock` has expired or belongs to another run. It expires when `/etc/pve` cannot be written for two minutes, usually because quorum was lost.",
     fix: 'Check `pvecm status`, and make sure that no other run is in progress: `proxroll check`.',
   },
+  'service.killed': {
+    means:
+      'The service was killed four times during this run: by a signal, by the OOM killer, or by systemd because it hung. It was restarted after the first three. Upgrades and migrations that had begun went on, and nothing was undone; `proxroll changes` lists what is in place.',
+    fix: 'Find the cause in `journalctl -u proxroll` and `journalctl -k -g oom`. If the node is short of memory, move a guest away. Then resume.',
+  },
   'cluster.unready': {
     means: 'The run was resumed, but the cluster has no quorum or `/etc/pve` is not mounted, for example after a site-wide power outage.',
     fix: 'Start the missing nodes, then check `pvecm status` and `systemctl status pve-cluster`. Until the cluster has quorum, even `proxroll cancel` cannot undo anything.',

@@ -1,0 +1,27 @@
+/** Records that the service was killed, and notifies the receivers unless the run simply resumes. */
+import { describeServiceKill, recordServiceKill } from '../../engine/lifecycle/killed-service.ts';
+import { deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
+import type { RunEventListener } from '../../engine/run-context.ts';
+import type { Ports } from '../../ports/ports.ts';
+import type { CliActionDependencies } from './action-dependencies.ts';
+
+export async function reportKilledService(
+  ports: Pick<Ports, 'store' | 'clock'>,
+  signal: string,
+  onEvent: RunEventListener,
+  { listener, warn }: Pick<CliActionDependencies, 'listener' | 'warn'>,
+): Promise<void> {
+  const outcome = await recordServiceKill(ports, signal, (entry, state) => {
+    onEvent(entry, state);
+    listener.onEvent(entry, state);
+  });
+  if (outcome.kind === 'resumes') return;
+  if (outcome.kind === 'paused') listener.onEnd(outcome);
+  else {
+    await deleteUnusedRunRequest(ports.store, warn);
+    listener.onKilled(describeServiceKill(signal));
+  }
+  // An ordinary flush would also refresh the inventory, for which systemd does not wait long enough here.
+  await listener.waitForPending();
+  await listener.flush(true);
+}

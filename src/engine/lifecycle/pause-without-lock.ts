@@ -1,0 +1,25 @@
+/** Pauses a run that this process is not executing. Nothing is reverted, because that needs the cluster lock. */
+import type { PauseError } from '../../model/run/pause.ts';
+import type { StateStore } from '../../ports/store.ts';
+import type { Journal } from '../journal/journal.ts';
+import { removeResumeMarker } from '../journal/stored-runs.ts';
+import { readCancelRequest } from './control-requests.ts';
+import { completeCancellationAdvice, type RunExecutionResult } from './execute-run.ts';
+import { withUndrainAdvice } from './undrain-request.ts';
+
+/** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
+export async function pauseWithoutClusterLock(
+  { code, reason }: PauseError,
+  journal: Journal,
+  store: StateStore,
+): Promise<RunExecutionResult> {
+  const isCancelling = (await readCancelRequest(store)) !== undefined;
+  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.advice.replace(/proxroll resume$/, 'proxroll cancel');
+  await journal.record({
+    type: 'run.paused',
+    code,
+    ...(isCancelling ? { ...reason, advice: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
+  });
+  if (!isCancelling) await removeResumeMarker(store);
+  return { kind: 'paused', state: journal.state };
+}
