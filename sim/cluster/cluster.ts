@@ -1,6 +1,7 @@
 /** The view of the cluster that simulated commands get. `World` implements it. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { BootSimulator } from '../hosts/boot.ts';
+import type { SimBootJournals } from '../hosts/boot-journal.ts';
 import type { SimCeph } from './ceph.ts';
 import type { SimUnifiController } from '../services/unifi-controller.ts';
 import type { SimCorosync } from './corosync.ts';
@@ -22,6 +23,7 @@ export interface SimCluster extends MigrationWorld {
   readonly ceph: SimCeph;
   readonly ha: SimHaManager;
   readonly boot: BootSimulator;
+  readonly bootJournals: SimBootJournals;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
   readonly alertmanager: SimAlertmanager | undefined;

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { agentFaultSyntax } from '../faults/agent.ts';
 import { aptFaultSyntax } from '../faults/apt.ts';
+import { bootFaultSyntax } from '../faults/boots.ts';
 import { callFaultSyntax } from '../faults/call.ts';
 import type { Fault } from '../faults/fault.ts';
 import { alertmanagerFaultSyntax } from '../faults/alertmanager.ts';
@@ -49,6 +50,7 @@ function buildActionSchema({ shape, fault }: FaultSyntax): z.ZodType<ParsedScena
 const syntaxGroups = [
   agentFaultSyntax,
   nodeFaultSyntax,
+  bootFaultSyntax,
   aptFaultSyntax,
   guestFaultSyntax,
   operatorFaultSyntax,

@@ -5,6 +5,7 @@
 import { trackPoolUsage } from '../cluster/pools.ts';
 import { findRoute } from '../cluster/routes.ts';
 import type { Argv } from '../../src/ports/shell.ts';
+import { SimBootJournals } from '../hosts/boot-journal.ts';
 import { BootSimulator } from '../hosts/boot.ts';
 import { SimCeph } from '../cluster/ceph.ts';
 import type { CallReplayer } from '../runtime/replay-cache.ts';
@@ -72,6 +73,7 @@ export class World {
   readonly ceph: SimCeph;
   readonly ha: SimHaManager;
   readonly boot: BootSimulator;
+  readonly bootJournals: SimBootJournals;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
   readonly alertmanager: SimAlertmanager | undefined;
@@ -119,6 +121,7 @@ export class World {
     this.ceph = new SimCeph(this);
     this.ha = new SimHaManager(this);
     this.boot = new BootSimulator(this);
+    this.bootJournals = new SimBootJournals(this.nodes, this.log);
     this.machines = new SimMachines(this, spec.machines ?? {});
     this.controllers = Object.entries(spec.controllers ?? {}).map(([host, controller]) => new SimUnifiController(this, host, controller));
     this.alertmanager = spec.alertmanager === undefined ? undefined : new SimAlertmanager(this, spec.alertmanager);

@@ -18,6 +18,7 @@ const mayBeSilent = new Set([
   'rebootRequestingPackagesQuery',
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
+  ...['bootEndingsQuery', 'bootKernelsQuery'],
   'debPublishTimesQuery',
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[

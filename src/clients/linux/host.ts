@@ -51,7 +51,12 @@ export const bootIdQuery: Query<string> = textQuery(
 
 /** Compares two results of `bootIdQuery`, ignoring soft reboots. */
 export function isSameBootIgnoringSoftReboots(first: string, other: string): boolean {
-  return first.split('+')[0] === other.split('+')[0];
+  return getKernelBootId(first) === getKernelBootId(other);
+}
+
+/** Removes the count of soft reboots from a result of `bootIdQuery`. */
+export function getKernelBootId(bootId: string): string {
+  return bootId.split('+')[0] ?? '';
 }
 
 export const uptimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/uptime'), (text, source) => {

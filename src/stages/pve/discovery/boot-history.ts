@@ -1,0 +1,37 @@
+/** Finds out whether a patched node has crashed since its baseline was taken. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import { errorToUnknownQueryResult } from '../../../clients/core/query.ts';
+import { getKernelBootId } from '../../../clients/linux/host.ts';
+import { findUnexplainedBoots } from '../../../gates/unexplained-boots.ts';
+import type { BootFindings, BootHistory } from '../../../model/cluster/boot-history.ts';
+import { unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { readBootHistory } from '../clients/boot/boot-history.ts';
+
+/**
+ * Reading a large journal takes seconds. So the node's is read only if it has rebooted, and those of the others only if it has crashed.
+ *
+ * @param watched - The node, with the kernel and the boot id of its baseline.
+ * @param shells - All nodes that answer.
+ */
+export async function readBootFindings(
+  watched: { readonly node: string; readonly kernel: string; readonly bootId: string },
+  currentBootId: string,
+  shells: readonly HostShell[],
+): Promise<BootFindings> {
+  const boots = { kernel: watched.kernel, firstBootId: getKernelBootId(watched.bootId), currentBootId: getKernelBootId(currentBootId) };
+  if (boots.firstBootId === boots.currentBootId) return { unexplained: [] };
+  const own = shells.find(({ host }) => host.name === watched.node);
+  const history = own === undefined ? unknownValue('it does not answer') : await tryReadBootHistory(own);
+  if (!history.known) return { unexplained: [], unknown: history.why };
+  const findings = findUnexplainedBoots(boots, history.value, []);
+  if (findings.unexplained.length === 0) return findings;
+  // A node whose journal cannot be read excuses nothing.
+  const others = await Promise.all(
+    shells.filter((shell) => shell !== own).map(async (shell) => valueOrDefault(await tryReadBootHistory(shell), [])),
+  );
+  return findUnexplainedBoots(boots, history.value, others);
+}
+
+function tryReadBootHistory(hostShell: HostShell): Promise<QueryResult<BootHistory>> {
+  return readBootHistory(hostShell).catch(errorToUnknownQueryResult);
+}
