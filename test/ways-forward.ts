@@ -196,6 +196,17 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   ],
   'node.kernel-error': [{ scenario: 'new-kernel-complains-once-guests-return', accept: ['pve3/failed-kernel/6.17.4-2-pve'] }],
   'canary.failed': [{ scenario: 'new-qemu-is-tried-on-a-canary', accept: ['pve2/canary/102'] }],
+  'canary.not-tried': [
+    {
+      scenario: {
+        due: [],
+        nodes: { pve2: { pending: [{ name: 'pve-qemu-kvm', to: '10.2.1-1' }] } },
+        config: { guests: { canaries: { 102: 'db' } } },
+        do: [{ when: 'apt upgrade begins on pve2', person: 'kills-guest', guest: 102 }],
+      },
+      accept: ['pve2/canary/102'],
+    },
+  ],
   'rejoin.kernel-error': [{ scenario: atReboot({ 'returns-with-kernel-error': 'nvme nvme0: timeout, aborting' }), commands: [resume] }],
   'return.deadline': { repair: 'the command that restores each one' },
   'clean-up.failed': [{ scenario: 'clean-up-fails-while-guests-come-home', setting: 'clean_up: none' }],

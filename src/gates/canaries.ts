@@ -1,42 +1,11 @@
-/** Decides which updates have to be tried on a canary guest, and which guests can serve for that. */
+/** Decides which guests can serve as canaries, and which updates each of them can try. */
 import type { Config } from '../config/schema.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
-import type { CanaryRecord } from '../model/cluster/update-trials.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../model/guests/guest.ts';
-import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
+import type { PackageSet } from '../model/packages/package-set.ts';
 import type { PackageVersion } from '../model/plan/step.ts';
-import { valueOrDefault } from '../model/query-result.ts';
-
-/** A running guest does not use these packages again until it starts. They hold its runtime, its firmware, and the code that starts it. */
-const packagesByKind: Readonly<Record<GuestKind, RegExp>> = {
-  qemu: /^(pve-qemu-kvm|pve-edk2-firmware(-.+)?|qemu-server|swtpm(-.+)?|libpve-common-perl)$/,
-  lxc: /^(lxc-pve|lxcfs|pve-container|libpve-common-perl)$/,
-};
-
-export const guestKinds: readonly GuestKind[] = ['qemu', 'lxc'];
-
-/** Lists the updates for this kind of guest on which no canary has been tried yet. A rollback's older versions need no trial. */
-export function listUntriedUpdates(kind: GuestKind, set: PackageSet, records: readonly CanaryRecord[]): readonly PackageVersion[] {
-  if (set.isDowngrade === true) return [];
-  return set.changes
-    .map(({ name, to }) => ({ name: stripArchitecture(name), version: to }))
-    .filter(
-      (update) => packagesByKind[kind].test(update.name) && !records.some((record) => record.kind === kind && isAbout(record, update)),
-    );
-}
-
-/** Lists the failures of canaries on the versions that this set installs. */
-export function listCanaryFailures(set: PackageSet, records: readonly CanaryRecord[]): readonly CanaryRecord[] {
-  return records.filter(
-    (record) =>
-      record.failure !== undefined && set.changes.some(({ name, to }) => isAbout(record, { name: stripArchitecture(name), version: to })),
-  );
-}
-
-function isAbout(record: CanaryRecord, { name, version }: PackageVersion): boolean {
-  return record.package === name && record.version === version;
-}
+import { filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from './canary-results.ts';
 
 export type Canary =
   | { readonly state: 'running'; readonly guest: GuestFacts }
@@ -61,6 +30,8 @@ export interface CanaryTurn {
   readonly set: PackageSet;
   /** True if the node's guests leave it for the upgrade or the reboot. */
   readonly isEvacuated: boolean;
+  /** The updates that other nodes are going to get. The node can try those that it already has. */
+  readonly awaited: readonly PackageVersion[];
 }
 
 export interface CanaryTrial {
@@ -68,20 +39,36 @@ export interface CanaryTrial {
   readonly updates: readonly PackageVersion[];
 }
 
-/** Lists the canaries that can try this node's updates: those that run on it now, and will again after its upgrade. */
-export function listCanaryTrials({ node, set, isEvacuated }: CanaryTurn, cluster: ClusterState, config: Config): readonly CanaryTrial[] {
+/** Lists the canaries that can try updates on this node: those that run on it now, and will again after its upgrade. */
+export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config: Config): readonly CanaryTrial[] {
+  if (config.rollback !== undefined) return [];
   return listCanaries(cluster, config).flatMap((canary) => {
-    if (canary.state !== 'running' || canary.guest.node !== node) return [];
+    if (canary.state !== 'running' || canary.guest.node !== turn.node) return [];
     const { guest } = canary;
-    const staysAway = isEvacuated && !config.return_guests && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
-    const updates = listUntriedUpdates(guest.kind, set, getCanaryRecords(cluster));
+    const staysAway =
+      turn.isEvacuated && !config.return_guests && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
+    const updates = listUpdatesToTryOnNode(guest.kind, turn, cluster);
     return staysAway || updates.length === 0 ? [] : [{ guest, updates }];
   });
 }
 
-/** Damaged records count as none here, which only causes more trials. A check blocks the run for them. */
-export function getCanaryRecords({ updateTrials }: Pick<ClusterState, 'updateTrials'>): readonly CanaryRecord[] {
-  return (updateTrials && valueOrDefault(updateTrials, undefined)?.canaries) ?? [];
+export function listUpdatesToTryOnNode(
+  kind: GuestKind,
+  turn: Omit<CanaryTurn, 'isEvacuated'>,
+  cluster: ClusterState,
+): readonly PackageVersion[] {
+  const node = cluster.nodes.find(({ name }) => name === turn.node);
+  const present = turn.awaited.filter((update) => hasVersionAfterUpgrade(node, turn.set, update));
+  return filterUpdatesToTry(kind, [...listUpdates(turn.set), ...present], cluster);
+}
+
+/** The node that runs proxroll is patched last, so its canaries would come too late for any other node. */
+export function listAwaitedUpdates(
+  node: string,
+  turns: readonly Pick<CanaryTurn, 'node' | 'set'>[],
+  { ownNode }: Pick<ClusterState, 'ownNode'>,
+): readonly PackageVersion[] {
+  return node === ownNode ? [] : turns.flatMap((other) => (other.node === node ? [] : listUpdates(other.set)));
 }
 
 export function formatPackageVersions(updates: readonly PackageVersion[]): string {

@@ -30,6 +30,8 @@ type ProvidedService =
   | { readonly kind: 'file-server'; readonly writers: readonly string[] }
   /** The machine is a backup or file server. `activities` describes the tasks and clients that are using it. */
   | { readonly kind: 'clients'; readonly activities: readonly string[] }
+  /** The machine is a guest that a backup or another task has locked. `fix` says how to remove a lock that no task holds. */
+  | { readonly kind: 'lock'; readonly lock: string; readonly fix: string }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
 
@@ -129,6 +131,8 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       const why = `it is in use: ${formatShortList(dependency.activities)}`;
       return [{ why, fix: 'check whether that job or client is stuck', transient: true }];
     }
+    case 'lock':
+      return [{ why: `it is locked (${dependency.lock})`, fix: dependency.fix, transient: true }];
     case 'name-server':
     case 'network':
       return dependency.outage === undefined ? [] : [dependency.outage];

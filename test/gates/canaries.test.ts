@@ -3,57 +3,15 @@ import { test } from 'node:test';
 import {
   formatPackageRollbackAdvice,
   formatPackageVersions,
-  getCanaryRecords,
-  guestKinds,
+  listAwaitedUpdates,
   listCanaries,
-  listCanaryFailures,
   listCanaryTrials,
-  listUntriedUpdates,
 } from '../../src/gates/canaries.ts';
-import type { CanaryRecord } from '../../src/model/cluster/update-trials.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
-import { clusterState, config, guest, packageSet } from '../builders.ts';
+import { clusterState, config, guest, node, packageSet } from '../builders.ts';
 
-const passed: CanaryRecord = { node: 'pve2', vmid: 102, kind: 'qemu', package: 'pve-qemu-kvm', version: '1.1' };
-const failed: CanaryRecord = { ...passed, failure: 'it does not start' };
 const qemu = packageSet('pve-qemu-kvm');
-
-for (const [name, kinds] of [
-  ['pve-qemu-kvm', ['qemu']],
-  ['pve-qemu-kvm:amd64', ['qemu']],
-  ['pve-edk2-firmware', ['qemu']],
-  ['pve-edk2-firmware-ovmf', ['qemu']],
-  ['qemu-server', ['qemu']],
-  ['swtpm', ['qemu']],
-  ['swtpm-libs', ['qemu']],
-  ['lxc-pve', ['lxc']],
-  ['lxcfs', ['lxc']],
-  ['pve-container', ['lxc']],
-  ['libpve-common-perl', ['qemu', 'lxc']],
-  ['pve-qemu-kvm-dbgsym', []],
-  ['lxc-pve-dev', []],
-  ['my-qemu-server', []],
-  ['my-lxcfs', []],
-] as const)
-  test(`tries ${name} on: ${kinds.join(', ') || 'no guest'}`, () =>
-    assert.deepEqual(
-      guestKinds.filter((kind) => listUntriedUpdates(kind, packageSet(name), []).length > 0),
-      kinds,
-    ));
-
-for (const [title, record, untried, failures] of [
-  ['has passed', passed, 0, 0],
-  ['has failed', failed, 0, 1],
-  ['has failed on another version', { ...failed, version: '1.0' }, 1, 0],
-  ['has failed on another package', { ...failed, package: 'qemu-server' }, 1, 0],
-  ['is of the other kind', { ...passed, kind: 'lxc' }, 1, 0],
-] as const)
-  test(`judges an update after a canary that ${title}`, () => {
-    assert.equal(listUntriedUpdates('qemu', qemu, [record]).length, untried);
-    assert.equal(listCanaryFailures(packageSet('libc6', 'pve-qemu-kvm'), [record]).length, failures);
-  });
-
-test('does not try a downgrade', () => assert.deepEqual(listUntriedUpdates('qemu', { ...qemu, isDowngrade: true }, []), []));
+const newQemu = { name: 'pve-qemu-kvm', version: '1.1' };
 
 const canaries = { 102: 'db' };
 const db = guest(102, { name: 'db', node: 'pve2' });
@@ -84,14 +42,39 @@ for (const [title, turn, keys, isTried] of [
 ] as const)
   test(`${isTried ? 'uses' : 'does not use'} a canary for ${title}`, () =>
     assert.deepEqual(
-      listCanaryTrials({ node: 'pve2', set: qemu, isEvacuated: true, ...turn }, clusterState({ guests: [db] }), config(keys)),
+      listCanaryTrials({ node: 'pve2', set: qemu, isEvacuated: true, awaited: [], ...turn }, clusterState({ guests: [db] }), config(keys)),
       isTried ? [{ guest: db, updates: [{ name: 'pve-qemu-kvm', version: '1.1' }] }] : [],
     ));
 
-test('reads the records from the cluster state', () => {
-  assert.deepEqual(getCanaryRecords({}), []);
-  assert.deepEqual(getCanaryRecords({ updateTrials: unknownValue('damaged') }), []);
-  assert.deepEqual(getCanaryRecords({ updateTrials: knownValue({ kernels: [], canaries: [passed] }) }), [passed]);
+for (const [title, installed, set, updates] of [
+  ['has it', '1.1', packageSet(), [newQemu]],
+  ['has it and gets another update', '1.1', packageSet('qemu-server'), [{ name: 'qemu-server', version: '1.1' }, newQemu]],
+  ['gets it too', '1.0', qemu, [newQemu]],
+  ['has an older version', '1.0', packageSet(), []],
+  [
+    'replaces it',
+    '1.1',
+    { ...qemu, changes: [{ name: 'pve-qemu-kvm', from: '1.1', to: '1.2', origin: '' }] },
+    [{ ...newQemu, version: '1.2' }],
+  ],
+] as const)
+  test(`decides whether a canary tries the update of another node if its own node ${title}`, () => {
+    const nodes = [node('pve1'), node('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': installed }) } })];
+    const turn = { node: 'pve2', set, isEvacuated: false, awaited: [newQemu] };
+    const trials = listCanaryTrials(turn, clusterState({ nodes, guests: [db] }), config({ guests: { canaries } }));
+    assert.deepEqual(
+      trials.flatMap((trial) => trial.updates),
+      updates,
+    );
+  });
+
+test('no node waits for a canary on the node that runs proxroll', () => {
+  const turns = [
+    { node: 'pve2', set: packageSet('lxcfs') },
+    { node: 'pve3', set: qemu },
+  ];
+  assert.deepEqual(listAwaitedUpdates('pve2', turns, { ownNode: 'pve1' }), [newQemu]);
+  assert.deepEqual(listAwaitedUpdates('pve2', turns, { ownNode: 'pve2' }), []);
 });
 
 test('names the suspect packages and the way back', () => {

@@ -274,7 +274,7 @@ function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefine
   const versions = known === undefined ? {} : Object.fromEntries(packagesComparedBetweenNodes.map((name) => [name, known[name] ?? '']));
   const manager = facts.pveVersion.known ? { 'pve-manager': extractPveVersion(facts.pveVersion.value) } : {};
   const kexec = facts.fastRestarts?.hasKexec.known === true && facts.fastRestarts.hasKexec.value ? { 'kexec-tools': '1:2.0.29' } : {};
-  return { ...versions, ...manager, ...kexec, ...(pending === undefined ? {} : listAbsentPackages(pending)) };
+  return { ...known, ...versions, ...manager, ...kexec, ...(pending === undefined ? {} : listAbsentPackages(pending)) };
 }
 
 /** A Debian kernel next to Proxmox kernels never boots, but the simulator would choose by version alone. */

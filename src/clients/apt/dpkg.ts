@@ -2,6 +2,7 @@
 import { assertNotCliOption, readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
+import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 
@@ -248,9 +249,10 @@ export const packagesComparedBetweenNodes = [
   'qemu-server',
 ] as const;
 
+/** The packages that start guests are included, because a canary tries them on one node for the others. */
 export function pickVersionsComparedBetweenNodes(installed: InstalledVersions): InstalledVersions {
   return Object.fromEntries(
-    packagesComparedBetweenNodes.flatMap((name) => {
+    [...packagesComparedBetweenNodes, ...Object.keys(installed).filter((name) => isGuestRuntimePackage(name))].flatMap((name) => {
       const version = installed[name];
       return version === undefined ? [] : [[name, version]];
     }),

@@ -20,9 +20,9 @@ export async function findDependencyObstacle(
 ): Promise<Obstacle | undefined> {
   const verdict = assessMachineDowntime(await readDependencies(step, remembered, context));
   if (verdict.kind === 'proceed') return undefined;
-  // The HA manager restarts guests for these steps, and a backup that such a guest serves gets as much time as it does in a drain.
-  const isHaMove = step.kind === 'maintenance-on' || step.kind === 'maintenance-off';
-  const waitMs = isHaMove ? minutesToMs(context.runtime.config.deadlines.drain) : timeoutMs;
+  // These steps restart guests, and a backup that such a guest serves or is locked by gets as much time as it does in a drain.
+  const restartsGuests = ['maintenance-on', 'maintenance-off', 'canary'].includes(step.kind);
+  const waitMs = restartsGuests ? minutesToMs(context.runtime.config.deadlines.drain) : timeoutMs;
   const pause = createUnsafeRebootPause(step, verdict);
   return {
     kind: 'dependency',
@@ -57,6 +57,7 @@ export function createUnsafeRebootPause(
 
 function describeRefusal({ node, kind }: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>): string {
   if (kind === 'restart-ceph') return `the Ceph daemons of ${node} cannot be restarted safely`;
+  if (kind === 'canary') return `a canary on ${node} cannot be restarted now`;
   if (kind === 'maintenance-on') return `${node} cannot enter HA maintenance, because HA would restart a container that is in use`;
   if (kind === 'maintenance-off') return `${node} must stay in HA maintenance, because HA would restart a container that is in use`;
   return `${node} cannot be taken offline safely`;

@@ -25,6 +25,12 @@ const agentProbe = 'guest-agent';
 
 const baselineTimeoutMs = 2 * 60_000;
 
+/** Lists the probes that the guest's configuration and its `checks` promise, whether or not they pass now. */
+export function listConfiguredProbes(guest: GuestFacts, { runtime: { config } }: RunContext): readonly string[] {
+  const hasAgent = guest.config.known && guest.config.value.agent !== undefined;
+  return [...(hasAgent ? [agentProbe] : []), ...(isGuestEnrolled(guest, config) ? getGuestSettings(config, guest).checks : [])];
+}
+
 /**
  * Records what works in a guest that is about to be restarted. Of a guest that is not enrolled, only what its node can see is checked.
  *

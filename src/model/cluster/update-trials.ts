@@ -1,5 +1,5 @@
 /** What runs have learned about updates on the nodes that got them first. It outlives a run, so that a cancellation forgets nothing. */
-import type { GuestKind } from '../guests/guest.ts';
+import type { CanaryRecord } from './canary-record.ts';
 
 export const updateTrialsPath = 'update-trials.json';
 
@@ -30,15 +30,4 @@ export interface KernelRecord {
   /** The firmware, microcode and driver packages that came with the kernel, each with its version. */
   readonly companions: readonly string[];
   readonly failure?: KernelFailure | undefined;
-}
-
-/** The result of restarting a canary guest on one version of a package. */
-export interface CanaryRecord {
-  readonly node: string;
-  readonly vmid: number;
-  readonly kind: GuestKind;
-  readonly package: string;
-  readonly version: string;
-  /** It is missing if the canary has passed. */
-  readonly failure?: string | undefined;
 }

@@ -45,6 +45,7 @@ const traitsByPauseCode = {
   'rejoin.kernel-error': {},
   'node.kernel-error': { gate: true },
   'canary.failed': {},
+  'canary.not-tried': {},
   'return.deadline': {},
   'clean-up.failed': {},
   'balancer.failed': {},

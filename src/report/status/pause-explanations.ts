@@ -151,9 +151,15 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     more: 'The logs are compared before each further node is patched, again before it reboots, and when the run ends.',
   },
   'canary.failed': {
-    means: 'A guest in `guests.canaries` did not start or answer after its restart on new packages, or could not be restarted.',
+    means: 'A guest in `guests.canaries` did not start or answer after its restart on new packages.',
     fix: 'Check its task log and console. If the update is the cause, run `proxroll rollback NODE --package NAME`. Otherwise repair the guest and resume, which checks it again, or continue without it with the `--accept` from the message.',
-    more: 'Until the canary passes or you accept its failure, no other node gets these versions, in this run or a later one.',
+    more: 'Until the canary passes or you accept its failure, no other node gets these versions together, in this run or a later one. After a rollback of one of them, the next run tries the others again.',
+  },
+  'canary.not-tried': {
+    means:
+      'A guest in `guests.canaries` could not try an update: it is stopped or on another node, it did not shut down, or its node lacks a storage or memory for it.',
+    fix: 'Remove the cause and resume, which tries it again. To give the other nodes the update untried, resume with the `--accept` from the message.',
+    more: 'Nothing is held against the update. If the node had the update before the run, the canary must pass its guest agent and all its `checks`, because nobody knows which of them worked on the old version.',
   },
   'return.deadline': {
     means: 'Some guests were not migrated back to their node in time, or a guest that was shut down has not started again.',

@@ -4,6 +4,7 @@ import type { Finding, FindingSeverity } from '../../../model/run/finding.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { canTryInstalledVersions } from '../plan/canaries.ts';
 import { buildNodePlan } from '../plan/plan.ts';
 import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -143,7 +144,7 @@ function isInScope(node: NodeFacts, cluster: ClusterState, config: Config, scope
 function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;
   if (scope.when === 'before-node' && scope.reboots === true) return true;
-  const planned = buildNodePlan(node.name, cluster, config);
+  const planned = buildNodePlan(node.name, cluster, config, canTryInstalledVersions(node.name, cluster, config));
   if (planned.kind === 'left') return scope.when === 'before-node' && !isRebootHeldBack(config, node.name);
   return planned.nodePlan.drained || planned.nodePlan.rebootReasons.length > 0;
 }

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { kernelFailureCauses, noUpdateTrials, updateTrialsPath, type UpdateTrials } from '../../../model/cluster/update-trials.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StateStore } from '../../../ports/store.ts';
+import { createCanaryRecordsSchema } from './canary-records.ts';
 
 /** Older records concern versions that no repository offers any more. */
 const maxRecords = 200;
@@ -25,18 +26,7 @@ const updateTrialsSchema = z.object({
       }),
     )
     .max(maxRecords),
-  canaries: z
-    .array(
-      z.object({
-        node: nameSchema,
-        vmid: z.int(),
-        kind: z.enum(['qemu', 'lxc']),
-        package: nameSchema,
-        version: nameSchema,
-        failure: textSchema.optional(),
-      }),
-    )
-    .max(maxRecords),
+  canaries: createCanaryRecordsSchema(maxRecords),
 });
 
 /** A damaged or unreadable file is unknown, and never means that nothing has failed. */

@@ -43,7 +43,7 @@ import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { withPlannedKernelPins } from './kernel-pin.ts';
 import { describeGuestsNeedingRestart } from './rollback-steps.ts';
-import { addCanarySteps, putCanaryNodesFirst } from './canaries.ts';
+import { addCanarySteps, chooseCanaryOnlyNodes, putCanaryNodesFirst } from './canaries.ts';
 import { getNodeSettingKey } from '../../../config/node-settings.ts';
 import { findPinnedGuestsSkipReason } from './pinned-guests.ts';
 
@@ -54,17 +54,18 @@ import { findPinnedGuestsSkipReason } from './pinned-guests.ts';
  */
 export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
   if (config.manualNode !== undefined) return buildDrainPlan(config.manualNode, cluster, config);
-  const nodePlans: NodePlan[] = [];
-  const skipped: SkippedMachine[] = [];
-  for (const node of cluster.nodes) {
-    const why = findNodeSkipReason(node, config, only);
-    if (why !== undefined) skipped.push({ subject: node.name, ...why });
-    else {
-      const result = buildNodePlan(node.name, cluster, config);
-      if (result.kind === 'left') skipped.push({ subject: node.name, ...result.reason });
-      else nodePlans.push(result.nodePlan);
-    }
-  }
+  const inRun = cluster.nodes.filter((node) => findNodeSkipReason(node, config, only) === undefined);
+  const results = new Map(inRun.map(({ name }) => [name, buildNodePlan(name, cluster, config)]));
+  const listNodePlans = () => [...results.values()].flatMap((result) => (result.kind === 'planned' ? [result.nodePlan] : []));
+  const idle = [...results].flatMap(([name, { kind }]) => (kind === 'left' ? [name] : []));
+  for (const name of chooseCanaryOnlyNodes(idle, listNodePlans(), cluster, config))
+    results.set(name, buildNodePlan(name, cluster, config, true));
+  const nodePlans = listNodePlans();
+  const skipped = cluster.nodes.flatMap((node): readonly SkippedMachine[] => {
+    const result = results.get(node.name);
+    const reason = result?.kind === 'left' ? result.reason : findNodeSkipReason(node, config, only);
+    return reason === undefined ? [] : [{ subject: node.name, ...reason }];
+  });
   const ordered = addGuestMovesToPlans(putCanaryNodesFirst(sortNodePlans(nodePlans, cluster.ownNode), cluster, config), cluster, config);
   return {
     takenAtMs: cluster.takenAtMs,
@@ -101,9 +102,10 @@ export type NodePlanResult =
 /**
  * Plans one node from its current state.
  *
+ * @param hasCanaryTrial Gives the node a turn even if it has nothing to install.
  * @throws If the node is unreachable. Call `findNodeSkipReason` first.
  */
-export function buildNodePlan(name: string, observed: ClusterState, config: Config): NodePlanResult {
+export function buildNodePlan(name: string, observed: ClusterState, config: Config, hasCanaryTrial = false): NodePlanResult {
   const cluster = withPlannedKernelPins(observed, config);
   if (name === config.manualNode) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
@@ -117,7 +119,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
   const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
   const cephRestarts = planCephRestarts(reboots ? [] : predictOutdatedCephDaemons(name, cluster, set), cluster, config);
   const skippedCeph = cephRestarts.skipped.map(describeSkippedCephRestart);
-  if (isEmptyPackageSet(set) && !reboots && cephRestarts.steps.length === 0 && config.rollback?.node !== name) {
+  if (isEmptyPackageSet(set) && !reboots && cephRestarts.steps.length === 0 && config.rollback?.node !== name && !hasCanaryTrial) {
     if (rebootBlocker !== undefined)
       return {
         kind: 'left',

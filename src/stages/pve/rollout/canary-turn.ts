@@ -3,8 +3,11 @@ import { getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
-import { getCanaryRecords, guestKinds, listCanaries, listUntriedUpdates } from '../../../gates/canaries.ts';
+import { listCanaries, listUpdatesToTryOnNode } from '../../../gates/canaries.ts';
+import { filterUpdatesToTry, listUpdates } from '../../../gates/canary-results.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { guestKinds } from '../../../model/packages/guest-runtime.ts';
+import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { listCanarySteps, type CanaryStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -12,7 +15,8 @@ import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { isBlockingFinding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { describeMissingCanary, filterCanariesOfKind } from '../checks/guests/canaries.ts';
-import { buildCanaryStep, planCanarySteps, withCanarySteps } from '../plan/canaries.ts';
+import { buildCanaryStep, listPendingTurns, planCanarySteps, withCanarySteps } from '../plan/canaries.ts';
+import { isCanaryAccepted } from '../steps/canary-pauses.ts';
 
 /**
  * Adds the canaries to a node's fresh plan. One that the run's plan names stays in it, because a drain before a pause may have moved it.
@@ -20,17 +24,34 @@ import { buildCanaryStep, planCanarySteps, withCanarySteps } from '../plan/canar
  * @throws PauseError if the node would get an update that no canary has tried or is going to try.
  */
 export function addCanariesToTurn(fresh: NodePlan, cluster: ClusterState, context: RunContext): NodePlan {
-  const { config } = context.runtime;
-  const present = planCanarySteps(fresh, cluster, config);
-  const planned = listPlannedCanarySteps(fresh.node, context).flatMap(({ canary }) => {
-    const updates = listUntriedUpdates(canary.kind, fresh.set, getCanaryRecords(cluster));
-    const isWanted =
-      canary.vmid in config.guests.canaries && updates.length > 0 && !present.some((step) => step.canary.vmid === canary.vmid);
-    return isWanted ? [buildCanaryStep(fresh.node, canary, updates)] : [];
-  });
+  const later = listLaterNodePlans(fresh.node, context);
+  const pending = listPendingTurns(cluster).filter(({ node }) => later.some((other) => other.node === node));
+  const present = planCanarySteps(fresh, pending, cluster, context.runtime.config);
+  const planned = listStepsStillDue(fresh, cluster, context).filter(({ id }) => present.every((step) => step.id !== id));
   const steps = [...present, ...planned].sort((a, b) => a.canary.vmid - b.canary.vmid);
   assertUpdatesAreTried(fresh, steps, cluster, context);
   return withCanarySteps(fresh, steps);
+}
+
+/** Returns true if the run's plan has a canary on this node that has yet to try a version which the node already has. */
+export function isCanaryStillDue(node: string, cluster: ClusterState, context: RunContext): boolean {
+  return listStepsStillDue({ node, set: emptyPackageSet }, cluster, context).length > 0;
+}
+
+function listStepsStillDue(
+  { node, set }: Pick<NodePlan, 'node' | 'set'>,
+  cluster: ClusterState,
+  context: RunContext,
+): readonly CanaryStep[] {
+  return listPlannedCanarySteps(node, context).flatMap(({ canary, updates: awaited }) => {
+    const updates = listUpdatesToTryOnNode(canary.kind, { node, set, awaited }, cluster);
+    return canary.vmid in context.runtime.config.guests.canaries && updates.length > 0 ? [buildCanaryStep(node, canary, updates)] : [];
+  });
+}
+
+function listLaterNodePlans(node: string, context: RunContext): readonly NodePlan[] {
+  const { nodesDone } = context.state();
+  return getAdmittedPlan(context).nodePlans.filter((other) => other.node !== node && !nodesDone.some((done) => done.node === other.node));
 }
 
 export function listPlannedCanarySteps(node: string, context: RunContext): readonly CanaryStep[] {
@@ -47,15 +68,15 @@ export async function probeCanaries({ node, steps }: NodePlan, cluster: ClusterS
 /** The run may have given up on the canary's node, or the update may be newer than the plan. */
 function assertUpdatesAreTried({ node, set }: NodePlan, own: readonly CanaryStep[], cluster: ClusterState, context: RunContext): void {
   const state = context.state();
-  const later = getAdmittedPlan(context).nodePlans.filter(
-    (other) => other.node !== node && !state.nodesDone.some((done) => done.node === other.node),
-  );
-  const coming = [...own, ...later.flatMap(({ steps }) => listCanarySteps(steps))];
+  const later = listCanarySteps(listLaterNodePlans(node, context).flatMap(({ steps }) => steps));
+  // An operator who has let the run continue without a canary is not asked again for each node.
+  const waived = listCanarySteps([...state.steps.values()].map(({ step }) => step)).filter((step) => isCanaryAccepted(step, context));
+  const coming = [...own, ...later, ...waived];
   const findings = guestKinds.flatMap((kind) => {
-    const updates = listUntriedUpdates(kind, set, getCanaryRecords(cluster));
+    const updates = filterUpdatesToTry(kind, listUpdates(set), cluster);
     const canaries = filterCanariesOfKind(kind, listCanaries(cluster, context.runtime.config));
     if (updates.length === 0 || canaries.length === 0 || coming.some(({ canary }) => canary.kind === kind)) return [];
-    return [{ check: 'canaries', ...describeMissingCanary(kind, updates, [node], canaries) }];
+    return [{ check: 'canaries', ...describeMissingCanary({ kind, updates, nodes: [node] }, canaries, cluster) }];
   });
   const open = applyAcceptances(findings, listAcceptedIds(state), 'resume').filter(isBlockingFinding);
   const [first] = open;

@@ -51,7 +51,7 @@ import type { RunEvent } from '../../../model/run/event.ts';
 import { waitForCephOfPatchedNodes } from '../steps/late-ceph-failures.ts';
 import { assertNoLateKernelErrors } from '../steps/kernel-errors.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
-import { addCanariesToTurn, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
+import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 /**
@@ -213,7 +213,10 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertEnoughTimeToPatchNode(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
-  const planned = skipReason === undefined ? buildNodePlan(node, cluster, config) : { kind: 'left' as const, reason: skipReason };
+  const planned =
+    skipReason === undefined
+      ? buildNodePlan(node, cluster, config, isCanaryStillDue(node, cluster, context))
+      : { kind: 'left' as const, reason: skipReason };
   if (planned.kind === 'left') {
     if (config.rollback !== undefined)
       throw new PauseError('rollback.failed', {

@@ -3,100 +3,76 @@ import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
+import { didCommandFailBeforeTouchingGuest, guestStatusQuery, isStartFailureCausedByHost } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { buildRecoveryTargets, toMachineBaseline } from '../../../engine/safety/baselines.ts';
 import { waitForRecovery } from '../../../engine/safety/recovery-gate.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { listConfiguredProbes } from '../../../engine/safety/health-probes.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { formatPackageRollbackAdvice, formatPackageVersions, listUntriedUpdates } from '../../../gates/canaries.ts';
+import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
+import { isSameVersion, listUpdates } from '../../../gates/canary-results.ts';
+import type { MachineDependency } from '../../../gates/disruption.ts';
 import { guestToMachineIdentity, providesQuorumVote } from '../../../gates/dependencies.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { buildNodeStepId, type CanaryStep, type PackageVersion } from '../../../model/plan/step.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
-import { listAcceptedIds } from '../../../model/run/acceptance.ts';
+import { formatUnlockCommand, getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
+import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
+import { buildNodeStepId, type CanaryStep } from '../../../model/plan/step.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { maxReasonLength, toSingleLine } from '../../../model/text/untrusted-text.ts';
+import type { MachineBaseline } from '../../../model/run/health.ts';
 import { isUptimeWithin } from '../../../model/time/age.ts';
 import { removeSystemdJob } from '../../debian/systemd-job.ts';
 import { readDependenciesOfStoppedGuests, readQuorumDependencyOnQdevice } from '../discovery/dependencies.ts';
-import { changeUpdateTrials } from '../discovery/update-trials.ts';
+import type { RoundOutcome } from '../guest-decisions/actions.ts';
 import type { PowerGoal } from '../guest-decisions/power.ts';
 import { readGuestUptimeS } from '../migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../migration/round.ts';
+import { createFailurePause, createNotTriedPause, isCanaryAccepted, recordCanaryResult, repairAdvice } from './canary-pauses.ts';
+
+export { learnFromCanaryPause } from './canary-pauses.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
-    if (isAccepted(step, context)) return { needsRestart: false };
+    if (isCanaryAccepted(step, context)) return { needsRestart: false };
     await assertOnPatchedNode(step, context);
     const uptimeS = await readUptimeS(step, context);
     // Somebody may have stopped it on purpose, so it is not started.
-    if (uptimeS === undefined) throw createPause(step, `${step.canary.title} is not running`, 'it has stopped since the plan was made');
+    if (uptimeS === undefined)
+      throw createNotTriedPause(step, {
+        evidence: 'it has stopped since the plan was made',
+        remedy: formatStartAdvice(step),
+        isDown: true,
+      });
     return { needsRestart: !wasRestartedByTurn(step, uptimeS, context) };
   },
   dependencies: async (step, { needsRestart }, context) => {
     const guest = findGuest(step, context);
-    if (!needsRestart || guest === undefined || isAccepted(step, context)) return [];
+    if (!needsRestart || guest === undefined || isCanaryAccepted(step, context)) return [];
     const isVoting = providesQuorumVote(guestToMachineIdentity(guest), context.getClusterState());
     return [
+      ...(await readLock(step, context)),
       ...(await readDependenciesOfStoppedGuests([guest], context)),
       ...(isVoting ? [await readQuorumDependencyOnQdevice(context)] : []),
     ];
   },
   run: async (step, { needsRestart }, context) => {
-    if (needsRestart && !isAccepted(step, context)) await requestPowerGoal(buildGoal(step, context), context);
+    if (needsRestart && !isCanaryAccepted(step, context)) await requestPowerGoal(buildGoal(step, context), context);
   },
   probe: async (step, { needsRestart }, context) => {
-    if (isAccepted(step, context)) return { yes: true, detail: `accepted without a working ${step.canary.title}` };
+    if (isCanaryAccepted(step, context)) return { yes: true, detail: `accepted without a working ${step.canary.title}` };
     await assertOnPatchedNode(step, context);
     const restart = needsRestart ? await verifyRestart(step, context) : undefined;
     return restart?.yes === false ? restart : verifyProbes(step, context);
   },
   pollMs: 3000,
-  onTimeout: (step, evidence) => ({
-    code: 'canary.failed',
-    reason: createPause(step, `${step.canary.title} does not work after its restart`, evidence).reason,
-  }),
+  // Only a probe that has seen the restarted canary fail gives this advice. Any other timeout says nothing about the updates.
+  onTimeout: (step, evidence, advice) =>
+    advice === repairAdvice
+      ? createFailurePause(step, 'does not work after its restart', evidence)
+      : createNotTriedPause(step, { evidence, remedy: advice ?? 'fix the cause' }),
 };
-
-function getAcceptanceIdOfCanary({ node, canary }: CanaryStep): string {
-  return `${node}/canary/${canary.vmid}`;
-}
-
-function isAccepted(step: CanaryStep, context: RunContext): boolean {
-  return listAcceptedIds(context.state()).includes(getAcceptanceIdOfCanary(step));
-}
-
-function createPause({ node }: CanaryStep, headline: string, evidence: string): PauseError {
-  return new PauseError('canary.failed', {
-    headline: `the canary ${headline} on ${node}`,
-    evidence,
-    advice: 'repair it, then: proxroll resume',
-  });
-}
-
-/**
- * Records the failure of a canary, so that later runs keep its updates from the other nodes too.
- *
- * @returns The pause, extended by the suspect packages and the commands that decide for or against them.
- */
-export async function learnFromCanaryPause(pause: PauseError, node: string, context: RunContext): Promise<PauseError> {
-  const { step } =
-    [...context.state().steps.values()].find((one) => one.step.kind === 'canary' && one.step.node === node && one.status !== 'done') ?? {};
-  if (pause.code !== 'canary.failed' || step?.kind !== 'canary') return pause;
-  const { headline, evidence, advice } = pause.reason;
-  await recordResult(step, step.updates, toSingleLine(`${headline}: ${evidence}`, maxReasonLength), context);
-  const id = getAcceptanceIdOfCanary(step);
-  return new PauseError(pause.code, {
-    headline,
-    evidence: `${evidence}; suspect: ${formatPackageVersions(step.updates)}`,
-    advice: `${formatPackageRollbackAdvice(node, step.updates)}; or ${advice}; or give the other nodes this update anyway: proxroll resume --accept ${id}`,
-    acceptable: [{ id, subject: node, headline }],
-    // Only this step decides about the canary, so the recovery gate must not pause for it a second time.
-    guestsDown: [step.canary.vmid],
-  });
-}
 
 /** Any guest that does not come back on an upgraded node casts suspicion on the packages that start it. */
 export function addGuestRuntimeAdvice(pause: PauseError, node: string, context: RunContext): PauseError {
@@ -108,9 +84,7 @@ export function addGuestRuntimeAdvice(pause: PauseError, node: string, context: 
   const kinds = new Set(
     valueOrDefault(context.getClusterState().guests, []).flatMap(({ vmid, kind }) => (guestsDown.includes(vmid) ? [kind] : [])),
   );
-  const updates = [
-    ...new Map([...kinds].flatMap((kind) => listUntriedUpdates(kind, set, [])).map((update) => [update.name, update])).values(),
-  ];
+  const updates = listUpdates(set).filter(({ name }) => [...kinds].some((kind) => isGuestRuntimePackage(name, kind)));
   if (updates.length === 0) return pause;
   return new PauseError(pause.code, {
     ...pause.reason,
@@ -119,24 +93,20 @@ export function addGuestRuntimeAdvice(pause: PauseError, node: string, context: 
   });
 }
 
-function recordResult(
-  { node, canary: { vmid, kind } }: CanaryStep,
-  updates: readonly PackageVersion[],
-  failure: string | undefined,
-  context: RunContext,
-): Promise<void> {
-  return changeUpdateTrials(context.runtime.ports.store, ({ canaries }) => ({
-    canaries: [
-      ...canaries.filter(
-        (old) => old.vmid !== vmid || !updates.some(({ name, version }) => old.package === name && old.version === version),
-      ),
-      ...updates.map(({ name, version }) => ({ node, vmid, kind, package: name, version, failure })),
-    ],
-  }));
-}
-
 function findGuest({ canary }: CanaryStep, context: RunContext): GuestFacts | undefined {
   return unwrapQueryResultOrThrow(context.getClusterState().guests).find(({ vmid }) => vmid === canary.vmid);
+}
+
+function formatStartAdvice({ node, canary }: CanaryStep): string {
+  return `on ${node}: ${getGuestCliTool(canary.kind)} start ${canary.vmid}`;
+}
+
+/** The disruption gate waits for a lock, so that the executor asks for requests and the window again afterwards. */
+async function readLock({ node, canary }: CanaryStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+  const status = await runQuery(getHostShell(context, node), guestStatusQuery(canary));
+  if (status.kind === 'not-here' || status.lock === undefined) return [];
+  const fix = `make sure that no task is using ${canary.title}, then on ${node}: ${formatUnlockCommand(canary)}`;
+  return [knownValue({ kind: 'lock', lock: status.lock, fix, provider: canary.title })];
 }
 
 function readUptimeS({ node, canary }: CanaryStep, context: RunContext): Promise<number | undefined> {
@@ -146,20 +116,21 @@ function readUptimeS({ node, canary }: CanaryStep, context: RunContext): Promise
 async function assertOnPatchedNode(step: CanaryStep, context: RunContext): Promise<void> {
   const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === step.canary.vmid)?.node;
   if (location === step.node) return;
-  throw new PauseError('canary.failed', {
-    headline: `the canary ${step.canary.title} cannot be tried on ${step.node}`,
+  throw createNotTriedPause(step, {
     evidence: location === undefined ? 'it no longer exists' : `it is on ${location}`,
-    advice: `bring it back to ${step.node}, then: proxroll resume`,
+    remedy: `bring it back to ${step.node}`,
   });
 }
 
 /** A guest that cannot migrate live has already started on the new packages when it came back. */
 function wasRestartedByTurn(step: CanaryStep, uptimeS: number, context: RunContext): boolean {
   const guest = findGuest(step, context);
-  const upgrade = context.state().steps.get(buildNodeStepId(step.node, 'upgrade'));
-  if (guest === undefined || upgrade?.status !== 'done') return false;
+  const { steps } = context.state();
+  // A turn without an upgrade has had the packages from its beginning.
+  const change = steps.get(buildNodeStepId(step.node, 'upgrade')) ?? steps.get(buildNodeStepId(step.node, 'drain'));
+  if (guest === undefined || change?.status !== 'done') return false;
   const method = chooseEvacuationMethod(guest, context.getClusterState(), context.runtime.config);
-  return evacuationRestartsGuest(method, guest.kind) && isUptimeWithin(readTimeline(context), uptimeS, upgrade.endedAtMs);
+  return evacuationRestartsGuest(method, guest.kind) && isUptimeWithin(readTimeline(context), uptimeS, change.endedAtMs);
 }
 
 function buildGoal({ id, node, canary }: CanaryStep, context: RunContext): PowerGoal & { readonly sinceMs: number } {
@@ -168,46 +139,95 @@ function buildGoal({ id, node, canary }: CanaryStep, context: RunContext): Power
   return { goal: 'restarted', guest: { ...canary, node }, sinceMs };
 }
 
+/** A lock or a lost quorum has made Proxmox VE refuse the command, which can be repeated. */
+class RefusedCommandError extends Error {
+  override readonly name = 'RefusedCommandError';
+}
+
+const refusedRetryDelayMs = 30_000;
+
 async function verifyRestart(step: CanaryStep, context: RunContext): Promise<StepProbeResult> {
   const goal = buildGoal(step, context);
-  const result = await verifyPowerGoal(
-    goal,
-    context,
-    async ({ command, job }) => {
-      // Without its failed unit, a resumed step requests the restart again.
-      await removeSystemdJob(getHostShell(context, step.node), guestOperationUnitName(step.canary.vmid, context.state().run, 0), 'failed');
-      return createPause(step, `${step.canary.title} ${command === 'start' ? 'does not start' : 'could not be restarted'}`, job.cause);
+  let isStopped = false;
+  const readers = {
+    // A canary need not be enrolled for patching, so nothing is asked inside it.
+    ignoresShutdown: () => Promise.resolve(false),
+    hasNewBootId: async () => {
+      const uptimeS = await readUptimeS(step, context);
+      isStopped = uptimeS === undefined;
+      return uptimeS !== undefined && isUptimeWithin(readTimeline(context), uptimeS, goal.sinceMs);
     },
-    {
-      // A canary need not be enrolled for patching, so nothing is asked inside it.
-      ignoresShutdown: () => Promise.resolve(false),
-      hasNewBootId: async () => {
-        const uptimeS = await readUptimeS(step, context);
-        return uptimeS !== undefined && isUptimeWithin(readTimeline(context), uptimeS, goal.sinceMs);
-      },
-    },
-  );
-  return result.yes ? result : { ...result, timeoutCode: 'canary.failed' };
+  };
+  try {
+    const result = await verifyPowerGoal(goal, context, (failure) => explainFailedJob(failure, step, context), readers);
+    if (result.yes) return result;
+    // The goal's timeout code is meant for a guest that is being patched. It is set while the guest has not begun to boot.
+    const { timeoutCode, ...pending } = result;
+    if ('again' in pending || timeoutCode === undefined) return pending;
+    // `qm reboot` succeeds once the guest has stopped, so a start that fails afterwards shows only in the guest's state.
+    return isStopped
+      ? { ...pending, evidence: 'it has not started again', advice: repairAdvice }
+      : { ...pending, advice: formatShutdownAdvice(step) };
+  } catch (error) {
+    if (!(error instanceof RefusedCommandError)) throw error;
+    return { yes: false, again: true, evidence: error.message, afterMs: refusedRetryDelayMs };
+  }
+}
+
+function formatShutdownAdvice({ canary }: CanaryStep): string {
+  return `shut ${canary.title} down from inside the guest`;
+}
+
+async function explainFailedJob(
+  { command, job }: Extract<RoundOutcome, { kind: 'job-failed' }>,
+  step: CanaryStep,
+  context: RunContext,
+): Promise<Error> {
+  // Without its failed unit, a resumed step requests the restart again.
+  await removeSystemdJob(getHostShell(context, step.node), guestOperationUnitName(step.canary.vmid, context.state().run, 0), 'failed');
+  if (didCommandFailBeforeTouchingGuest(job.log)) return new RefusedCommandError(job.cause);
+  if (command !== 'start')
+    return createNotTriedPause(step, { evidence: `it did not shut down: ${job.cause}`, remedy: formatShutdownAdvice(step) });
+  if (!isStartFailureCausedByHost(job.log)) return createFailurePause(step, 'does not start', job.cause);
+  return createNotTriedPause(step, { evidence: `${step.node} cannot start it: ${job.cause}`, remedy: 'fix the cause', isDown: true });
 }
 
 async function verifyProbes(step: CanaryStep, context: RunContext): Promise<StepProbeResult> {
   const { node, canary, updates } = step;
-  const baselines = context.state().baselines.flatMap(({ turn, guests }) => (turn === node ? guests : []));
-  const targets = buildRecoveryTargets(baselines.filter(({ vmid }) => vmid === canary.vmid).map(toMachineBaseline), false, context);
-  const [problem] = await waitForRecovery(targets, { purpose: 'report', timeoutMs: 0 }, context);
-  if (problem !== undefined) return { yes: false, evidence: problem.problem, isInterruptible: true };
-  if ((await readUptimeS(step, context)) === undefined) return { yes: false, evidence: 'it has stopped', isInterruptible: true };
+  const recorded = context.state().baselines.flatMap(({ turn, guests }) => (turn === node ? guests : []));
+  const baselines = recorded.filter(({ vmid }) => vmid === canary.vmid).map(toMachineBaseline);
+  const pending = { yes: false, isInterruptible: true } as const;
+  const problem = await findProblem(baselines, context);
+  if (problem !== undefined) return { ...pending, evidence: problem, advice: repairAdvice };
+  if ((await readUptimeS(step, context)) === undefined) return { ...pending, evidence: 'it has stopped', advice: repairAdvice };
+  const unproven = baselines.map((baseline) => buildUnprovenBaseline(baseline, step, context)).filter(({ probes }) => probes.length > 0);
+  const doubt = await findProblem(unproven, context);
+  if (doubt !== undefined) return { ...pending, evidence: `${doubt}, as before its restart` };
   // If somebody has repaired the canary with a downgrade, the failure of the newer version stands.
   const installed = await runQuery(getHostShell(context, node), installedPackagesQuery);
-  await recordResult(
-    step,
-    updates.filter(({ name, version }) => installed[name] === version),
-    undefined,
-    context,
-  );
-  const probes = targets.flatMap(({ expected }) => expected);
+  const tried = updates.filter(({ name, version }) => installed[name] === version);
+  await recordCanaryResult(step, tried, undefined, context);
+  const probes = buildRecoveryTargets([...baselines, ...unproven], false, context).flatMap(({ expected }) => expected);
   return {
     yes: true,
     detail: `${canary.title} ${probes.length === 0 ? 'has started; it has no working check' : `passes ${probes.join(', ')}`}`,
   };
+}
+
+async function findProblem(baselines: readonly MachineBaseline[], context: RunContext): Promise<string | undefined> {
+  const [first] = await waitForRecovery(buildRecoveryTargets(baselines, false, context), { purpose: 'report', timeoutMs: 0 }, context);
+  return first?.problem;
+}
+
+/**
+ * Keeps the configured probes that the canary failed before its restart, if the node already had one of the updates then. That update may
+ * be the cause, so the canary passes only with them. It does not fail without them, because nobody has seen them work.
+ */
+function buildUnprovenBaseline(baseline: MachineBaseline, step: CanaryStep, context: RunContext): MachineBaseline {
+  const guest = findGuest(step, context);
+  const planned = context.state().waves.flatMap(({ wave, steps }) => (wave === `before:${step.node}` ? steps : []));
+  const upgraded = planned.flatMap((other) => (other.kind === 'upgrade' ? listUpdates(other.set) : []));
+  const isAllNew = step.updates.every((update) => upgraded.some((one) => isSameVersion(one, update)));
+  const configured = guest === undefined || isAllNew ? [] : listConfiguredProbes(guest, context);
+  return { ...baseline, probes: configured.filter((name) => !baseline.probes.includes(name)) };
 }

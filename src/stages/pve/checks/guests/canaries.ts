@@ -3,17 +3,18 @@ import { isGuestEnrolled } from '../../../../gates/health-baseline.ts';
 import {
   formatPackageRollbackAdvice,
   formatPackageVersions,
-  getCanaryRecords,
-  guestKinds,
+  listAwaitedUpdates,
   listCanaries,
-  listCanaryFailures,
   listCanaryTrials,
-  listUntriedUpdates,
   type Canary,
+  type CanaryTrial,
 } from '../../../../gates/canaries.ts';
+import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canary-results.ts';
+import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../../../../model/guests/guest.ts';
+import { guestKinds } from '../../../../model/packages/guest-runtime.ts';
 import type { PackageVersion } from '../../../../model/plan/step.ts';
 import { formatList, formatShortList } from '../../../../model/text/format.ts';
 import { describeUnreadableTrials } from '../nodes/failed-kernels.ts';
@@ -38,12 +39,27 @@ function listPending({ hosts }: PreflightContext) {
   return hosts.flatMap(({ node, facts }) => (facts.pending.known ? [{ node, set: facts.pending.value }] : []));
 }
 
+function listTrials(context: PreflightContext): readonly CanaryTrial[] {
+  const { cluster, config, willEvacuate } = context;
+  const turns = listPending(context);
+  return turns.flatMap(({ node, set }) =>
+    listCanaryTrials({ node, set, isEvacuated: willEvacuate(node), awaited: listAwaitedUpdates(node, turns, cluster) }, cluster, config),
+  );
+}
+
 /** A failure stands even if the guest is no longer a canary, because removing it from the list does not repair the update. */
 function describeFailures(context: PreflightContext): readonly FindingWithoutCheckName[] {
-  const records = getCanaryRecords(context.cluster);
-  const hits = listPending(context).flatMap(({ node, set }) => listCanaryFailures(set, records).map((record) => ({ next: node, record })));
+  const listFailures = (update: PackageVersion) =>
+    guestKinds
+      .map((kind) => decideTrialState(kind, update, context.cluster))
+      .flatMap((one) => (one.state === 'failed' ? one.failures : []));
+  const hits = listPending(context).flatMap(({ node, set }) =>
+    listUpdates(set)
+      .flatMap(listFailures)
+      .map((record) => ({ next: node, record })),
+  );
   const byCanary = new Map(hits.map(({ record }) => [`${record.node}/${record.vmid}`, record]));
-  return [...byCanary.values()].map(({ node, vmid, failure = '' }) => {
+  return [...byCanary.values()].map(({ node, vmid, failure }) => {
     const own = hits.filter(({ record }) => record.node === node && record.vmid === vmid);
     const updates = [...new Set(own.map(({ record }) => record))].map((record) => ({ name: record.package, version: record.version }));
     return {
@@ -61,8 +77,7 @@ function describeFailures(context: PreflightContext): readonly FindingWithoutChe
 function describeCanariesInUse(context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { cluster, config, willEvacuate } = context;
   const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
-  return listPending(context)
-    .flatMap((turn) => listCanaryTrials({ ...turn, isEvacuated: willEvacuate(turn.node) }, cluster, config))
+  return listTrials(context)
     .filter(({ guest }) => !willEvacuate(guest.node) || !evacuationRestartsGuest(getMethod(guest), guest.kind))
     .flatMap(({ guest }): readonly FindingWithoutCheckName[] => {
       const consumers = listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).filter((one) => getMethod(one) !== 'leave');
@@ -81,19 +96,18 @@ function describeCanariesInUse(context: PreflightContext): readonly FindingWitho
 }
 
 function checkKind(kind: GuestKind, canaries: readonly Canary[], context: PreflightContext): readonly FindingWithoutCheckName[] {
-  const { cluster, config, willEvacuate } = context;
-  const due = listPending(context).filter(({ set }) => listUntriedUpdates(kind, set, getCanaryRecords(cluster)).length > 0);
+  const { cluster } = context;
+  const due = listPending(context)
+    .map(({ node, set }) => ({ node, updates: filterUpdatesToTry(kind, listUpdates(set), cluster) }))
+    .filter(({ updates }) => updates.length > 0);
   const [first] = due;
   const ofKind = filterCanariesOfKind(kind, canaries);
   if (first === undefined || ofKind.length === 0) return [];
   // The node that runs proxroll is patched last, so its canary would come too late for the others.
-  const candidates = due.length === 1 ? due : due.filter(({ node }) => node !== cluster.ownNode);
-  const hasTrial = candidates.some((turn) =>
-    listCanaryTrials({ ...turn, isEvacuated: willEvacuate(turn.node) }, cluster, config).some(({ guest }) => guest.kind === kind),
-  );
-  if (hasTrial) return [];
-  const nodes = candidates.map(({ node }) => node);
-  return [describeMissingCanary(kind, listUntriedUpdates(kind, first.set, getCanaryRecords(cluster)), nodes, ofKind)];
+  const isInTime = (node: string) => node !== cluster.ownNode || due.length === 1;
+  if (listTrials(context).some(({ guest }) => guest.kind === kind && isInTime(guest.node))) return [];
+  const nodes = due.map(({ node }) => node).filter(isInTime);
+  return [describeMissingCanary({ kind, updates: first.updates, nodes }, ofKind, cluster)];
 }
 
 /** A canary that cannot be found counts for both kinds of guest. */
@@ -101,12 +115,17 @@ export function filterCanariesOfKind(kind: GuestKind, canaries: readonly Canary[
   return canaries.filter((canary) => (canary.state === 'running' ? canary.guest.kind : (canary.kind ?? kind)) === kind);
 }
 
-/** @param nodes The nodes on which a canary would help. */
+interface MissingTrial {
+  readonly kind: GuestKind;
+  readonly updates: readonly PackageVersion[];
+  /** The nodes on which a canary would help. */
+  readonly nodes: readonly string[];
+}
+
 export function describeMissingCanary(
-  kind: GuestKind,
-  updates: readonly PackageVersion[],
-  nodes: readonly string[],
+  { kind, updates, nodes }: MissingTrial,
   canaries: readonly Canary[],
+  cluster: ClusterState,
 ): FindingWithoutCheckName {
   const explain = (canary: Canary): string => {
     if (canary.state === 'unusable') return canary.why;
@@ -114,12 +133,21 @@ export function describeMissingCanary(
     const title = formatGuestTitle(canary.guest);
     return nodes.includes(node) ? `${title} would not return to ${node} (return_guests: false)` : `${title} runs on ${node}`;
   };
+  // A canary that is still down after a rollback suggests that the wrong suspect was taken back.
+  const suspected = updates
+    .map((update) => decideTrialState(kind, update, cluster))
+    .flatMap((one) => (one.state === 'suspected' ? [one.failure] : []));
+  const suspects = suspected.map((record) => ({ name: record.package, version: record.version }));
+  const [earlier] = suspected;
   return {
     severity: 'blocker',
     subject: 'cluster',
     headline: `no canary can try ${formatPackageVersions(updates)} before the other nodes are patched`,
-    evidence: canaries.map(explain).join('; '),
-    advice: `run a guest of guests.canaries on ${nodes.join(' or ')}`,
+    evidence: [
+      ...canaries.map(explain),
+      ...(earlier === undefined ? [] : [`suspect since its last failure: ${formatPackageVersions(suspects)}`]),
+    ].join('; '),
+    advice: `run a guest of guests.canaries on ${nodes.join(' or ')}${earlier === undefined ? '' : `; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
     key: { kind: 'canary', names: [kind] },
   };
 }

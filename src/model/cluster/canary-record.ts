@@ -1,0 +1,20 @@
+/** What the restart of a canary guest has shown. A canary that could not be tried leaves no record. */
+import type { GuestKind } from '../guests/guest.ts';
+
+/** The result for one version of a package. A restart that tries several packages leaves one record for each. */
+export type CanaryRecord = CanaryPass | CanaryFailure;
+
+interface CanaryPass {
+  readonly node: string;
+  readonly vmid: number;
+  readonly kind: GuestKind;
+  readonly package: string;
+  readonly version: string;
+  readonly failure?: undefined;
+}
+
+export interface CanaryFailure extends Omit<CanaryPass, 'failure'> {
+  readonly failure: string;
+  /** All versions that the restart has tried, including this record's. The failure shows only that they do not work together. */
+  readonly suspects: readonly { readonly name: string; readonly version: string }[];
+}
