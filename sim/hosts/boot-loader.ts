@@ -1,4 +1,5 @@
 /** The boot loader of a simulated host: its persistent state and its choice of kernel. */
+import { listLoadableKernels } from './efi-partitions.ts';
 import { compareKernelsNaturally, type SimNode } from './node.ts';
 
 /** Returns the bytes of an EFI variable as efivarfs shows them, attributes first, or `undefined` if it does not exist. */
@@ -12,7 +13,7 @@ export function readEfiVariable(node: SimNode, name: string): readonly number[] 
 
 /** Returns the kernel that the loader starts. The loader clears a one-time entry first, if it can write to the device that stores it. */
 export function selectBootKernel(node: SimNode): string {
-  const once = node.kernels.find((kernel) => getBootEntryName(node, kernel) === node.onceEntry);
+  const once = listLoadableKernels(node).find((kernel) => getBootEntryName(node, kernel) === node.onceEntry);
   if (node.loader === 'systemd-boot' || /^\/dev\/(?:sd|nvme)/.test(node.grubOn)) node.onceEntry = undefined;
   return once ?? node.nextKernel;
 }

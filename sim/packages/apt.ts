@@ -1,4 +1,5 @@
 /** Simulates the work of apt with realistic durations: refreshing lists, downloading archives, and unpacking and configuring packages. */
+import { syncEfiPartitions } from '../hosts/efi-partitions.ts';
 import { interruptDpkg, getKernelOfPackage, keepsOldVersions, listOlderVersions, toSimPendingPackage } from './apt-state.ts';
 import { setUpExporterPackage, findExporterByUnit } from '../services/exporters.ts';
 import type { SimAptState, SimPendingPackage } from './apt-state.ts';
@@ -225,14 +226,21 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   if (pending.name === 'pve-qemu-kvm') node.qemuSinceMs = world.timers.now();
   const kernel = getKernelOfPackage(pending.name);
   if (kernel !== undefined && !node.kernels.includes(kernel)) node.kernels.push(kernel);
+  if (kernel !== undefined) syncEfiPartitions(node, kernel);
+  // Proxmox VE 9.3 asks for a reboot after the installation of any kernel but the running one, even if another one will boot.
+  const isKernelFlagged = kernel?.endsWith('-pve') === true && kernel !== node.runningKernel && isOnPve93(apt);
   world.log.record({ type: 'package.changed', node: node.name, name: pending.name, from: pending.from, to: pending.to });
-  if (pending.requestsReboot && !node.rebootRequired.includes(pending.name)) node.rebootRequired.push(pending.name);
+  if ((pending.requestsReboot || isKernelFlagged) && !node.rebootRequired.includes(pending.name)) node.rebootRequired.push(pending.name);
   if (pending.name === 'corosync') world.restartCorosync(node);
   if (pending.name === 'pve-ha-manager' && !node.isPlain) world.ha.restartLrm(node);
   const exporter = findExporterByUnit(pending.name);
   if (exporter !== undefined) setUpExporterPackage(node, exporter, world);
   if (pending.name === 'containerd.io' && node.containers !== undefined) node.containers = [];
   if (pending.name === 'openmediavault') node.serving.settings = [...new Set([...node.serving.settings, ...node.serving.changedByUpgrade])];
+}
+
+function isOnPve93({ installed }: SimAptState): boolean {
+  return compareVersions(installed.get('pve-manager') ?? '0', '9.3') >= 0;
 }
 
 /** Removes a package, together with its kernel if it has one. */
@@ -244,6 +252,7 @@ export function removePackage(world: SimCluster, node: SimNode, name: string): v
   node.services = node.services.filter((service) => service !== `${name}.service`);
   const kernel = getKernelOfPackage(name);
   if (kernel !== undefined) node.kernels.splice(0, node.kernels.length, ...node.kernels.filter((item) => item !== kernel));
+  if (kernel !== undefined) syncEfiPartitions(node);
   world.log.record({ type: 'package.changed', node: node.name, name, to: undefined });
 }
 

@@ -1,5 +1,5 @@
 /** Simulates `proxmox-boot-tool` with `kernel list`, `kernel pin`, `kernel unpin`, `status` and `refresh`. */
-import { compareKernelsNaturally } from '../../hosts/node.ts';
+import { listAutomaticKernels, listLoadableKernels, syncEfiPartitions } from '../../hosts/efi-partitions.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateProxmoxBootTool(process: SimProcess): number {
@@ -11,6 +11,7 @@ export function simulateProxmoxBootTool(process: SimProcess): number {
     case 'refresh':
       // The tool does not prompt without a terminal, and its hooks do nothing without EFI partitions.
       if (managed) node.defaultKernel = node.pinnedKernel ?? (node.loader === 'grub' ? node.spec.grubDefault : undefined);
+      syncEfiPartitions(node);
       process.out("Running hook script 'proxmox-auto-removal'..", "Running hook script 'zz-proxmox-boot'..");
       return 0;
     case 'status':
@@ -24,13 +25,7 @@ function runKernelSubcommand(process: SimProcess, managed: boolean): number {
   const { argv, node } = process;
   if (argv[2] === 'list') {
     const manual = node.files.get('/etc/kernel/proxmox-boot-manual-kernels')?.trim() ?? 'None.';
-    process.out(
-      'Manually selected kernels:',
-      manual,
-      '',
-      'Automatically selected kernels:',
-      ...[...node.kernels].sort(compareKernelsNaturally),
-    );
+    process.out('Manually selected kernels:', manual, '', 'Automatically selected kernels:', ...listAutomaticKernels(node));
     if (node.pinnedKernel !== undefined) process.out('', 'Pinned kernel:', node.pinnedKernel);
     return 0;
   }
@@ -62,7 +57,7 @@ function printStatus(process: SimProcess): number {
     "Re-executing '/usr/sbin/proxmox-boot-tool' in new private mount namespace..",
     `System currently booted with ${node.loader === 'grub' ? 'legacy bios' : 'uefi'}`,
   );
-  const versions = [...node.kernels].sort(compareKernelsNaturally);
+  const versions = listLoadableKernels(node);
   for (const [index, uuid] of (node.spec.esps ?? []).entries()) {
     const stale = node.spec.staleEsp === true && index > 0;
     const present = stale ? versions.filter((version) => version === node.runningKernel) : versions;
