@@ -2,7 +2,7 @@
 import { formatList } from '../model/text/format.ts';
 import { listKernelsWithHeaders, type DkmsFacts } from '../model/cluster/boot.ts';
 import type { Finding } from '../model/run/finding.ts';
-import type { HostFacts } from '../model/cluster/node.ts';
+import type { BootLoader, BootPartition, HostFacts } from '../model/cluster/node.ts';
 
 export interface BootReadinessInput {
   readonly node: string;
@@ -27,24 +27,38 @@ export function assessBootReadiness(input: BootReadinessInput): readonly BootFin
   return obstacles.map((obstacle) => ({ ...obstacle, subject: input.node, severity: input.willReboot ? obstacle.severity : 'warning' }));
 }
 
-/** The firmware may boot from any EFI partition, so each of them needs the kernel. */
+/**
+ * Describes the EFI partitions that lack a kernel, if there are any. The firmware may boot from any partition, so each needs it. One that
+ * no longer exists is tolerated while another remains.
+ */
+export function describePartitionsLackingKernel(loader: BootLoader | undefined, kernel: string): string | undefined {
+  if (loader?.kind !== 'managed') return undefined;
+  const { partitions } = loader;
+  const gone = listToleratedMissingPartitions(partitions);
+  const lacking = partitions.filter((partition) => !partition.versions.includes(kernel) && !gone.includes(partition));
+  if (lacking.length === 0) return undefined;
+  const contents = formatList(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
+  return `missing on ${lacking.length} of ${partitions.length} EFI partitions: ${contents}`;
+}
+
+/** If all partitions are missing, it is unknown what the node would boot from, so none is tolerated. */
+function listToleratedMissingPartitions(partitions: readonly BootPartition[]): readonly BootPartition[] {
+  return partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
+}
+
 function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInput): readonly Obstacle[] {
   if (!kernel.known || kernel.value.loader?.kind !== 'managed') return [];
-  const { partitions } = kernel.value.loader;
   // A kernel that is still to be installed cannot be on the partitions yet.
   const wanted = kernel.value.installed.find((release) => release === nextKernel) ?? kernel.value.expected;
-  // A missing EFI partition is tolerated only if at least one other partition remains. If all are missing, the reboot is blocked, because
-  // it is unknown what the node would boot from.
-  const gone = partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
-  const lacking = partitions.filter((partition) => !partition.versions.includes(wanted) && !gone.includes(partition));
-  const contents = formatList(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
+  const lacking = describePartitionsLackingKernel(kernel.value.loader, wanted);
+  const gone = listToleratedMissingPartitions(kernel.value.loader.partitions);
   const obstacles: Obstacle[] = [];
-  if (lacking.length > 0)
+  if (lacking !== undefined)
     obstacles.push({
       check: 'boot-loader',
       severity: 'blocker',
       headline: `${node} may not boot kernel ${wanted}`,
-      evidence: `it is missing on ${lacking.length} of ${partitions.length} EFI partitions: ${contents}`,
+      evidence: `it is ${lacking}`,
       advice: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
     });
   if (gone.length > 0)

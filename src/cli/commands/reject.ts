@@ -14,6 +14,7 @@ import {
   maxRejectionReasonLength,
   type Rejection,
 } from '../../model/packages/rejection.ts';
+import { buildKernelRollbackRequest, formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -117,11 +118,16 @@ async function reject(session: CliSession, target: RejectionTarget, options: Rej
   ];
   session.print(sentences.flatMap((sentence) => wrapWithIndent('', sentence, session.textOptions().width)).join('\n'));
   const node = installedOn.find(({ isNode }) => isNode)?.machine;
-  const packageOption = getKernelSeriesPackage(target.package) === undefined ? ` --package ${target.package}` : '';
   if (node !== undefined && findProtectedProduct(target.package) === undefined)
-    session.print(`To take it back from a node: proxroll rollback ${node}${packageOption}`);
+    session.print(`To take it back from a node: ${formatRollbackCommand(buildRollbackRequest(node, target))}`);
   const version = /[*~^]/.test(target.version) ? `'${target.version}'` : target.version;
   session.print(`To lift it: proxroll reject --lift ${target.package} ${version}${machine === undefined ? '' : ` --machine ${machine}`}`);
+}
+
+/** A pattern may match several kernels, so the rollback then chooses among the rejected ones. */
+function buildRollbackRequest(node: string, { package: name, version }: RejectionTarget): RollbackRequest {
+  if (getKernelSeriesPackage(name) === undefined) return { node, package: name };
+  return /^\d+\.\d+\.\d+-\d+$/.test(version) ? buildKernelRollbackRequest(node, `${version}-pve`) : { node };
 }
 
 function describeConsequences({ version }: RejectionTarget, assessment: RejectionAssessment): readonly string[] {

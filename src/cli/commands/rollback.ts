@@ -30,7 +30,7 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
   const command = program
     .command('rollback <node>')
     .description('return a node to its previous kernel, and reject the bad one')
-    .option('--package <name>', 'return this package to its version from before the last run instead');
+    .option('--package <name>', 'the bad package, which returns to its version from before the last run, or the bad kernel');
   addAcceptOption(command)
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')

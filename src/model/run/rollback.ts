@@ -5,7 +5,7 @@ import type { TemporaryChange, TemporaryGuestChange } from './temporary-change.t
 /** What the operator has typed. */
 export interface RollbackRequest {
   readonly node: string;
-  /** The package to downgrade. Without it, the node returns to its previous kernel. */
+  /** The package to downgrade, or the bad kernel (see `findNamedKernel`). Without it, the node returns to its previous kernel. */
   readonly package?: string;
   /** The id of the paused or interrupted run that the rollback ends. */
   readonly replaces?: string;
@@ -16,6 +16,8 @@ export interface KernelRollback {
   /** The bad kernel, as `uname -r` prints it. */
   readonly from: string;
   readonly to: string;
+  /** True if the request has named `from`, so a command that repeats it must name it too. */
+  readonly isNamed?: true;
   /** True if an administrator has already pinned `to`. That pin stays theirs. */
   readonly keepsPin?: true;
   /** True if the node already runs `to`, so the rollback itself needs no reboot. */
@@ -55,7 +57,19 @@ export function formatRollbackArguments({ node, package: name }: RollbackRequest
 }
 
 export function toRollbackRequest(rollback: Rollback): RollbackRequest {
-  return rollback.kind === 'package' ? { node: rollback.node, package: rollback.name } : { node: rollback.node };
+  const { node } = rollback;
+  if (rollback.kind === 'package') return { node, package: rollback.name };
+  return rollback.isNamed === true ? buildKernelRollbackRequest(node, rollback.from) : { node };
+}
+
+/** @param kernel The bad kernel, as `uname -r` prints it. */
+export function buildKernelRollbackRequest(node: string, kernel: string): RollbackRequest {
+  return { node, package: `proxmox-kernel-${kernel}` };
+}
+
+/** Returns the bad kernel if the request names one, by the package of its image or as `uname -r` prints it. */
+export function findNamedKernel(request: RollbackRequest): string | undefined {
+  return /^(?:(?:proxmox|pve)-kernel-)?(\d+\.\d+\.\d+-.*pve)(?:-signed)?$/.exec(request.package ?? '')?.[1];
 }
 
 /** Returns `kernel 6.14.11-5-pve` or `pve-qemu-kvm 10.0.2-4`. */

@@ -69,9 +69,22 @@ function predictKernelFacts(node: NodeFacts, cluster: ClusterState, config: Conf
   if (!node.host.answered || !node.host.facts.kernel.known) return undefined;
   const now = node.host.facts.kernel.value;
   const { rollback } = config;
-  if (rollback?.kind === 'kernel' && rollback.node === node.name) return { ...now, expected: rollback.to, pinned: true };
+  if (rollback?.kind === 'kernel' && rollback.node === node.name)
+    return { ...(rollback.keepsPin === true ? now : withKernelOnPartitions(now, rollback.to)), expected: rollback.to, pinned: true };
   const later = predictKernelReplacingPin(node, cluster, config)?.kernel;
   if (later === undefined) return undefined;
-  const { rollbackPin: _lifted, ...unpinned } = now;
+  const { rollbackPin: _lifted, ...unpinned } = withKernelOnPartitions(now, later);
   return { ...unpinned, pinned: false, expected: now.installed.includes(later) ? later : now.expected };
+}
+
+/**
+ * proxmox-boot-tool keeps only a few kernels on the EFI partitions, and copies a pinned one there when the pin step refreshes them. A
+ * partition without any kernel cannot be mounted or is gone, so it gets no copy.
+ */
+function withKernelOnPartitions(facts: KernelFacts, kernel: string): KernelFacts {
+  if (facts.loader?.kind !== 'managed') return facts;
+  const partitions = facts.loader.partitions.map((partition) =>
+    partition.versions.length === 0 ? partition : { ...partition, versions: [...new Set([...partition.versions, kernel])] },
+  );
+  return { ...facts, loader: { ...facts.loader, partitions } };
 }

@@ -1,7 +1,7 @@
 /** Decides which kernel a rollback takes back, and to which one the node returns. */
 import type { KernelFacts } from '../../../model/cluster/node.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import type { KernelRollback } from '../../../model/run/rollback.ts';
+import { buildKernelRollbackRequest, formatRollbackCommand, type KernelRollback } from '../../../model/run/rollback.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
 
 export interface KernelRollbackFacts {
@@ -10,44 +10,78 @@ export interface KernelRollbackFacts {
   /** The kernels that the node ran when proxroll began to patch it, most recent first. */
   readonly ranBefore: readonly string[];
   readonly rejected: readonly string[];
+  /** The kernels that are on record as having failed on any node. */
+  readonly failed: readonly string[];
+  /** The bad kernel, if the operator has named it. */
+  readonly named?: string | undefined;
   /** True if the pin is the fallback of a trial boot that the replaced run has begun. */
   readonly isTrialPin: boolean;
 }
 
 export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback | RollbackRefusal {
-  const { node, kernel, rejected, isTrialPin } = facts;
+  const { node, kernel, rejected, named, isTrialPin } = facts;
   const { running, expected, pinned, rollbackPin } = kernel;
   // A pin that a run has moved names the node's latest update. The kernels above it were taken back before.
   const movedTo = rollbackPin?.isMoved === true ? rollbackPin.kernel : undefined;
   const installed = kernel.installed.filter((release) => /-pve$/.test(release) && compareVersions(release, movedTo ?? release) <= 0);
   if (!/-pve$/.test(running))
     return refuse(`${node} does not run a kernel from Proxmox`, `it runs ${running}`, `on ${node}: proxmox-boot-tool kernel pin VERSION`);
-  if (rollbackPin !== undefined && movedTo === undefined && !rejected.includes(rollbackPin.kernel)) {
+  const isRepeated = named === undefined ? movedTo === undefined : named === rollbackPin?.badKernel;
+  if (rollbackPin !== undefined && isRepeated && !rejected.includes(rollbackPin.kernel)) {
     // Repeating the command completes a rollback that was cancelled before the reboot, but never goes back further by accident.
     if (running !== rollbackPin.kernel) return { kind: 'kernel', from: rollbackPin.badKernel, to: rollbackPin.kernel };
     return refuse(
       `${node} is already rolled back`,
       `it runs ${running} instead of ${rollbackPin.badKernel}`,
-      `to go back further, reject that kernel too with proxroll reject, and repeat this command`,
+      `to go back further: ${formatCommand(node, running)}`,
     );
   }
-  const [newest = running] = installed;
-  // After a failed boot the node is already back on its old kernel, and only has to stay there.
-  const hasFallenBack = compareVersions(newest, running) > 0 && installed.includes(running) && !rejected.includes(running);
-  const from = hasFallenBack ? newest : running;
+  const refusal = named === undefined ? undefined : refuseUnusedKernel(named, facts);
+  if (refusal !== undefined) return refusal;
+  const from = named ?? findBadKernel(installed, facts);
   const older = installed.filter((release) => compareVersions(release, from) < 0 && !rejected.includes(release));
+  // After a failed boot the node is already back on its old kernel, and only has to stay there.
+  const hasFallenBack = older.includes(running);
   const to = hasFallenBack ? running : (facts.ranBefore.find((release) => older.includes(release)) ?? older[0]);
+  const command = formatCommand(node, named);
   if (to === undefined)
     return refuse(
       `${node} has no earlier kernel to return to`,
       `installed: ${installed.map((release) => `${release}${rejected.includes(release) ? ' (rejected)' : ''}`).join(', ')}`,
-      `on ${node}: apt-get install proxmox-kernel-VERSION-pve-signed; then: proxroll rollback ${node}`,
+      `on ${node}: apt-get install proxmox-kernel-VERSION-pve-signed; then: ${command}`,
     );
   if (!pinned || rollbackPin !== undefined || isTrialPin) return { kind: 'kernel', from, to };
   if (older.includes(expected) && (expected === running || !hasFallenBack)) return { kind: 'kernel', from, to: expected, keepsPin: true };
   return refuse(
     `someone has pinned a kernel on ${node}, and proxroll never changes such a pin`,
     `${expected} is pinned, and the rollback would return to ${to}`,
-    `on ${node}: proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub; then: proxroll rollback ${node}`,
+    `on ${node}: proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub; then: ${command}`,
   );
+}
+
+/**
+ * Chooses among the running kernel and the later ones. One that is rejected or has failed comes before the newest, which may be its fix.
+ *
+ * @param installed The kernels, newest first.
+ */
+function findBadKernel(installed: readonly string[], { kernel: { running }, rejected, failed }: KernelRollbackFacts): string {
+  if (!installed.includes(running) || rejected.includes(running)) return running;
+  const candidates = installed.filter((release) => compareVersions(release, running) >= 0);
+  const isBad = (release: string) => failed.includes(release) || rejected.includes(release);
+  return candidates.find(isBad) ?? candidates[0] ?? running;
+}
+
+/** Refuses a kernel that the node neither runs nor can be expected to boot, because a rollback would then leave a good one. */
+function refuseUnusedKernel(named: string, { node, kernel }: KernelRollbackFacts): RollbackRefusal | undefined {
+  const { running, expected, installed } = kernel;
+  if (named === running || named === expected) return undefined;
+  const advice = `to keep it off all nodes: proxroll reject kernel ${named}`;
+  if (!installed.includes(named))
+    return refuse(`kernel ${named} is not installed on ${node}`, `installed: ${installed.join(', ')}`, advice);
+  if (compareVersions(named, running) > 0) return undefined;
+  return refuse(`${node} has already left kernel ${named}`, `it runs ${running}, and will boot ${expected}`, advice);
+}
+
+function formatCommand(node: string, badKernel: string | undefined): string {
+  return formatRollbackCommand(badKernel === undefined ? { node } : buildKernelRollbackRequest(node, badKernel));
 }

@@ -12,6 +12,8 @@ export interface PackageRollbackFacts {
   readonly node: string;
   readonly name: string;
   readonly installed: Readonly<Record<string, string>>;
+  /** The source package of each installed package. */
+  readonly sources: Readonly<Record<string, string>>;
   readonly held: readonly string[];
   /** The changes of each upgrade that proxroll has planned for the node, most recent first. */
   readonly upgrades: readonly (readonly PackageChange[])[];
@@ -54,8 +56,16 @@ export async function choosePackageRollback(
       `${from} is installed`,
       `run this command on the node that has patched ${node}; or on ${node}: apt-get install ${name}=VERSION, and then proxroll reject ${name} ${from}`,
     );
-  const chosen = await addDependants([name], earlier, facts, apt);
+  const chosen = await addDependants([name, ...listSiblings([...earlier.keys()], facts)], earlier, facts, apt);
   return 'kind' in chosen ? chosen : { kind: 'package', name, from, to, chosen };
+}
+
+/** Lists the other packages from the same source. A meta package has no code, and apt leaves what it depends on at the bad version. */
+export function listSiblings(
+  names: readonly string[],
+  { name, sources }: Pick<PackageRollbackFacts, 'name' | 'sources'>,
+): readonly string[] {
+  return names.filter((other) => other !== name && sources[stripArchitecture(other)] === (sources[name] ?? name));
 }
 
 function isUndoable(change: PackageChange, installed: PackageRollbackFacts['installed']): change is PackageChange & { from: string } {

@@ -3,28 +3,31 @@ import { readPinDuringTrial } from '../clients/boot/trial-pin.ts';
 import { downgradeTrialQuery } from '../clients/downgrade.ts';
 import { offeredVersionsQuery } from '../../../clients/apt/offered-versions.ts';
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
+import { installedSourcesQuery } from '../../../clients/apt/installed-sources.ts';
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
+import type { Config } from '../../../config/schema.ts';
 import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
 import { listRuns, readRun } from '../../../engine/journal/stored-runs.ts';
 import { listChangesToHandOver } from '../../../engine/lifecycle/rollback-handover.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { listSuspectKernels } from '../../../gates/failed-kernels.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import type { PackageChange } from '../../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
 import { getKernelRejectionTarget, isKernelRejected, matchesPattern } from '../../../model/packages/rejection.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { NodeHealthBaseline, RejectedVersion } from '../../../model/plan/step.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
-import { formatRollbackCommand, type Rollback, type RollbackRequest } from '../../../model/run/rollback.ts';
+import { findNamedKernel, formatRollbackCommand, type Rollback, type RollbackRequest } from '../../../model/run/rollback.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { discoverCluster } from '../discovery/discover.ts';
 import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
-import { chooseKernelRollback } from './choose-kernel.ts';
-import { choosePackageRollback } from './choose-packages.ts';
+import { chooseKernelRollback, type KernelRollbackFacts } from './choose-kernel.ts';
+import { choosePackageRollback, listSiblings } from './choose-packages.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
 import { listNodesWithout, withNodeSettings } from '../../../config/node-settings.ts';
 
@@ -61,8 +64,9 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
   if (skipped !== undefined) return refuse(`${name} may not be changed`, skipped.why, `${skipped.remedy ?? ''}; then: ${command}`);
   const history = await readNodeHistory(runtime.ports.store, name);
   const shell = { shell: runtime.ports.shell, host: buildNodeConnectionTarget(node, cluster.ownNode) };
-  const rollback = await (request.package === undefined
-    ? resolveKernel(shell, host.facts, cluster, history)
+  const named = findNamedKernel(request);
+  const rollback = await (request.package === undefined || named !== undefined
+    ? resolveKernel(shell, host.facts, cluster, history, { named, failed: listFailedKernels(cluster, config) })
     : resolvePackage(shell, request.package, host.facts, history));
   if (rollback.kind === 'refused' || history.replaced === undefined) return rollback;
   return { ...rollback, ...describeInheritance(history.replaced, rollback) };
@@ -82,6 +86,7 @@ async function resolveKernel(
   facts: HostFacts,
   { rejections = knownValue([]) }: ClusterState,
   { ranBefore, replaced }: NodeHistory,
+  evidence: Pick<KernelRollbackFacts, 'named' | 'failed'>,
 ): Promise<Rollback | RollbackRefusal> {
   const node = shell.host.name;
   const [kernel, known] = [unwrapQueryResultOrThrow(facts.kernel), unwrapQueryResultOrThrow(rejections)];
@@ -92,13 +97,26 @@ async function resolveKernel(
     node,
     kernel,
     ranBefore,
+    ...evidence,
     rejected: kernel.installed.filter((release) => isKernelRejected(known, node, release)),
     isTrialPin: trial !== undefined && (await readPinDuringTrial(shell, trial)).owner === 'trial',
   });
   if (choice.kind === 'refused') return choice;
   const [bad, good] = [getKernelRejectionTarget(choice.from), getKernelRejectionTarget(choice.to)];
   const rejects = await listVersionsToReject(shell, bad, good.version);
-  return { ...choice, node, rejects, ...(kernel.running === choice.to ? { runsPreviousKernel: true } : {}) };
+  return {
+    ...choice,
+    node,
+    rejects,
+    ...(evidence.named === undefined ? {} : { isNamed: true }),
+    ...(kernel.running === choice.to ? { runsPreviousKernel: true } : {}),
+  };
+}
+
+/** Unreadable records must not prevent a repair. The plan shows which kernel was chosen without them. */
+function listFailedKernels({ nodes, updateTrials }: ClusterState, config: Config): readonly string[] {
+  const records = updateTrials?.known === true ? updateTrials.value.kernels : [];
+  return listSuspectKernels({ records, nodes, config }).map(({ kernel }) => kernel);
 }
 
 async function resolvePackage(
@@ -108,15 +126,25 @@ async function resolvePackage(
   { upgrades }: NodeHistory,
 ): Promise<Rollback | RollbackRefusal> {
   const node = shell.host.name;
+  const installed = await runQuery(shell, installedPackagesQuery);
+  const sources = Object.fromEntries((await runQuery(shell, installedSourcesQuery)).map((other) => [other.name, other.source]));
   const choice = await choosePackageRollback(
-    { node, name, installed: await runQuery(shell, installedPackagesQuery), held: unwrapQueryResultOrThrow(aptHolds), upgrades },
+    { node, name, installed, sources, held: unwrapQueryResultOrThrow(aptHolds), upgrades },
     {
       listOfferedVersions: (other) => runQuery(shell, offeredVersionsQuery(other)),
       simulate: (chosen) => runQuery(shell, downgradeTrialQuery(chosen)),
     },
   );
   if (choice.kind === 'refused') return choice;
-  return { ...choice, node, rejects: await listVersionsToReject(shell, { package: name, version: choice.from }, choice.to) };
+  const rejects = [...(await listVersionsToReject(shell, { package: name, version: choice.from }, choice.to))];
+  const restored = new Map(choice.chosen.map((spec) => spec.split('=') as [string, string]));
+  for (const sibling of listSiblings([...restored.keys()], { name, sources })) {
+    const bad = { package: stripArchitecture(sibling), version: installed[stripArchitecture(sibling)] ?? '' };
+    // The rejection of a source package covers everything that is built from it with that version.
+    if (sources[name] === name && bad.version === choice.from) continue;
+    rejects.push(...(await listVersionsToReject(shell, bad, restored.get(sibling) ?? '')));
+  }
+  return { ...choice, node, rejects };
 }
 
 /** If only the bad version were rejected, the next run would install the one before it, which nobody has tried and often has the fault too. */

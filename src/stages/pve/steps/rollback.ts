@@ -5,6 +5,7 @@ import { addRejections, readRejections, RejectionListError } from '../../../clie
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { describePartitionsLackingKernel } from '../../../gates/boot-readiness.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { findRejection } from '../../../model/packages/rejection.ts';
@@ -22,7 +23,7 @@ import { getHostFacts } from '../discovery/node-selectors.ts';
 import { findKernelReplacingPin } from '../plan/kernel-pin.ts';
 import { findActiveKernelTrialBoot } from './kernel-trial.ts';
 import { waitForNodeFacts } from './wait-for-checks.ts';
-import { formatRollbackCommand } from '../../../model/run/rollback.ts';
+import { formatRollbackCommand, toRollbackRequest } from '../../../model/run/rollback.ts';
 
 const rejectionAdvice = 'check the quorum with pvecm status, and the list with proxroll reject; then: proxroll resume';
 
@@ -79,9 +80,11 @@ export const pinKernelHandler: StepHandler<PinKernelStep> = {
   probe: async ({ node, kernel, badKernel }, _remembered, context) => {
     const shell = getHostShell(context, node);
     const own = unwrapQueryResultOrThrow(await readRollbackPin(shell, await runQuery(shell, kernelPinsQuery)));
-    if (own?.kernel === kernel && own.badKernel === badKernel && findActiveKernelTrialBoot(node, context) === undefined)
-      return { yes: true };
-    return { yes: false, evidence: `${node} is not set to boot kernel ${kernel}`, again: true };
+    if (own?.kernel !== kernel || own.badKernel !== badKernel || findActiveKernelTrialBoot(node, context) !== undefined)
+      return { yes: false, evidence: `${node} is not set to boot kernel ${kernel}`, again: true };
+    // The plan has assumed that the pin copies the kernel, and the refresh only warns about a partition that it cannot write.
+    const lacking = describePartitionsLackingKernel(await runQuery(shell, bootLoaderQuery), kernel);
+    return lacking === undefined ? { yes: true } : { yes: false, evidence: `kernel ${kernel} is ${lacking}`, again: true };
   },
   onTimeout: createPauseOnTimeoutHandler(
     'rollback.failed',
@@ -140,7 +143,7 @@ export async function assertKernelRolledBack(node: string, context: RunContext):
   throw new PauseError('rollback.failed', {
     headline: `${node} is not rolled back to kernel ${rollback.to}`,
     evidence: `it runs ${running}, and will boot ${expected}`,
-    advice: `on ${node}: proxmox-boot-tool kernel list; to try again: ${formatRollbackCommand({ node })}; to leave the node as it is: proxroll cancel`,
+    advice: `on ${node}: proxmox-boot-tool kernel list; to try again: ${formatRollbackCommand(toRollbackRequest(rollback))}; to leave the node as it is: proxroll cancel`,
   });
 }
 

@@ -32,6 +32,7 @@ async function chooseInFull(
       node: 'pve2',
       name,
       installed: Object.fromEntries(names.map((one) => [one, '2'])),
+      sources: {},
       held: [],
       upgrades: [names.map((one) => upgraded(one))],
       ...facts,

@@ -220,3 +220,27 @@ test('refuses if something cannot be read, but does not hide a bug', async () =>
   const ports = { ...runtime.ports, shell: { ...runtime.ports.shell, run: fail, runAll: fail } };
   await assert.rejects(harness.drive(resolveRollback({ ...runtime, ports }, { node: 'pve2' })), { message: 'a bug' });
 });
+
+test('understands the bad kernel as a package and as a release, and spares the kernel after it', async () => {
+  const { resolve } = await create({ kernels: [good, '6.17.4-3-pve'] });
+  for (const name of ['proxmox-kernel-6.17.4-2-pve-signed', 'proxmox-kernel-6.17.4-2-pve', '6.17.4-2-pve'])
+    assert.deepEqual(await resolve({ package: name }), { ...toGood, isNamed: true });
+});
+
+test('rejects each package that goes back with a meta package, if their source has another name', async () => {
+  const names = ['tools', 'tools-core'];
+  const { harness, resolve, addRun } = await create({
+    installed: { tools: '1', 'tools-core': '1' },
+    pending: names.map((name) => ({ name, to: '2', source: 'toolbox', origin: 'Proxmox' })),
+  });
+  const { apt } = harness.world.node('pve2');
+  for (const pending of apt.pending) apt.markInstalled(pending);
+  const set = { changes: names.map((name) => ({ name, from: '1', to: '2', origin: 'Proxmox' })), removals: [], keptBack: [] };
+  const steps = [{ id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '', set }] as const;
+  await addRun([{ type: 'steps.planned', wave: 'before:pve2', steps }, finished]);
+  const result = await resolve({ package: 'tools' });
+  assert.deepEqual('rejects' in result ? result.rejects : result, [
+    { package: 'tools', version: '2' },
+    { package: 'tools-core', version: '2' },
+  ]);
+});

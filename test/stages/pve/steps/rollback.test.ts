@@ -217,3 +217,13 @@ for (const [pve2, evidence] of [
     assert.deepEqual([code, reason.evidence], ['rollback.failed', evidence]);
     assert.match(String(reason.advice), /to try again: proxroll rollback pve2;/);
   });
+
+test('is not done with the pin until every EFI partition has the kernel', async () => {
+  const { runPin, probePin } = await create({ esps: ['AAAA-1111', 'BBBB-2222'], 'stale-esp': true });
+  await runPin();
+  assert.deepEqual(await probePin(), {
+    yes: false,
+    evidence: 'kernel 6.14.11-4-pve is missing on 1 of 2 EFI partitions: BBBB-2222 has 6.17.4-2-pve',
+    again: true,
+  });
+});
