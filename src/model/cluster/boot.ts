@@ -1,4 +1,5 @@
 /** Types for the DKMS modules and block devices that determine whether a node can boot. */
+import { knownValue, type QueryResult } from '../query-result.ts';
 
 /** One row of `dkms status`. */
 export interface DkmsBuild {
@@ -32,6 +33,21 @@ export interface BlockDevice {
 export function describeRebootFlag(packages: readonly string[]): string {
   return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
 }
+
+/**
+ * Leaves out the requests for a reboot that come from a kernel other than the running one. A hook makes one for every kernel that is
+ * installed, also for one that a pin or a later series keeps from booting. The comparison with the next boot's kernel decides about those.
+ */
+export function omitOtherKernels(
+  requesters: QueryResult<readonly string[]>,
+  kernel: QueryResult<{ readonly running: string }>,
+): QueryResult<readonly string[]> {
+  if (!requesters.known || !kernel.known) return requesters;
+  const { running } = kernel.value;
+  return knownValue(requesters.value.filter((name) => (kernelImagePattern.exec(name)?.[1] ?? running) === running));
+}
+
+const kernelImagePattern = /^(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d.*?)(?:-(?:un)?signed)?$/;
 
 /** Extracts kernel releases from header package names, such as `6.14.8-2-pve` from `proxmox-headers-6.14.8-2-pve`. */
 export function listKernelsWithHeaders(packages: readonly string[]): readonly string[] {

@@ -71,6 +71,7 @@ import { gib } from '../../../model/text/format.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, isEmptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { Config } from '../../../config/schema.ts';
+import { omitOtherKernels } from '../../../model/cluster/boot.ts';
 import type { FastRebootFacts, HostFacts, HostQueryResult } from '../../../model/cluster/node.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { findActiveHold } from '../../../model/cluster/hold.ts';
@@ -215,7 +216,7 @@ async function observeFacts(
     ...competitors,
     ...restarts,
     ...backupServer,
-    rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
+    rebootRequired: omitOtherKernels(listPackagesRequiringReboot(rebootMark, rebootPackages), kernel),
     // An expired hold is ignored. So is the hold of a node in manual maintenance, which would keep its own guests from returning.
     hold:
       target.host.name === config.manualNode
