@@ -91,7 +91,14 @@ test('ignores a run that has not installed its version', async () => {
 });
 
 test('returns the versions and the command line for apt', async () => {
-  const facts = { node: 'pve2', name: 'a', installed: { a: '3', b: '2' }, held: [], upgrades: [[upgraded('b')], [upgraded('a')]] };
+  const facts = {
+    node: 'pve2',
+    name: 'a',
+    installed: { a: '3', b: '2' },
+    sources: {},
+    held: [],
+    upgrades: [[upgraded('b')], [upgraded('a')]],
+  };
   const apt = { listOfferedVersions: () => Promise.resolve(['1']), simulate: () => Promise.resolve(removes()) };
   assert.deepEqual(await choosePackageRollback(facts, apt), { kind: 'package', name: 'a', from: '3', to: '1', chosen: ['a=1'] });
 });
