@@ -9,7 +9,7 @@ import type { Runtime } from '../../src/engine/runtime.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import type { AgentProcessContext } from './runner.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
-import { prepareRollback } from '../../src/engine/lifecycle/begin-rollback.ts';
+import { planRollback } from '../../src/engine/lifecycle/begin-rollback.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { applyTargets } from '../../src/engine/targets/limit-runtime.ts';
 import type { RunOptions } from '../../src/engine/lifecycle/execute-run.ts';
@@ -40,15 +40,15 @@ export function getServiceTargets({ targets }: AgentProcessContext, trigger: Run
 async function confirmRollback(
   site: Runtime,
   request: RollbackRequest,
-  { approved, onApproval }: AgentProcessContext,
+  { approved, onApproval, accept = [] }: AgentProcessContext,
   log: (line: string) => void,
 ): Promise<RunTrigger> {
   const unfinished = await findUnfinishedRun(site.ports.store);
   if (unfinished?.rollback !== undefined && unfinished.phase === 'running') return { kind: 'operator' };
   const trigger = { kind: 'operator', rollback: { ...request, ...omitUndefined({ replaces: unfinished?.run }) } } as const;
-  const prepared = approved === 'shown' ? await prepareRollback(site, request) : undefined;
-  if (prepared === undefined || 'check' in prepared) return trigger;
-  const plan = await buildFullPlan(prepared, await discoverCluster(prepared), [request.node]);
+  const planned = approved === 'shown' ? await planRollback(site, request, accept) : undefined;
+  if (planned === undefined || 'check' in planned) return trigger;
+  const { plan } = planned;
   const digest = await savePlanByDigest(site.ports.store, plan);
   log(`plan ${digest} is shown and approved`);
   onApproval?.(plan);

@@ -149,7 +149,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   /** True if the last process exited for a reboot of its own node that has not happened yet. */
   let away = false;
   let isStartingOver = false;
-  /** The rollback that the operator has asked for, until its first step begins. */
+  /** The rollback that the operator has asked for, until a journal has it. */
   let rollback: RollbackRequest | undefined;
   /** The current week of a scenario with `weeks`, and the number of journal entries at its start. */
   let week = { number: 1, journalLength: 0, isNextScheduled: false };
@@ -282,11 +282,6 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       }
       // The operator gives up a rollback that was refused, and returns to the paused run.
       if (ending.kind === 'blocked' && hasUnfinishedRun()) rollback = undefined;
-      // The process has only completed the cancellation of the run that the rollback replaces.
-      if (rollback !== undefined && ending.kind === 'abandoned') {
-        world.timers.after(60_000, start);
-        return false;
-      }
       if (ending.kind === 'finished' && week.number < (scenario.weeks ?? 1)) {
         scheduleNextWeek();
         return false;
@@ -440,7 +435,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const onEvent = (event: RunEvent, line: string): void => {
     printAgentLine(line);
     if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
-    if (event.type === 'step.started' && event.step.endsWith('/reject')) rollback = undefined;
+    if (event.type === 'run.resumed' ? event.handover !== undefined : event.type === 'step.started' && event.step.endsWith('/reject'))
+      rollback = undefined;
     if (event.type === 'run.paused' && event.code === 'node.drained' && scenario.drain !== undefined)
       handovers.push(captureHandover(world, scenario.drain, journal.length));
     recordEvent(scenario.ownNode, event);

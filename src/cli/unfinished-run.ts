@@ -2,7 +2,7 @@
 import type { Finding } from '../model/run/finding.ts';
 import { JournalDamagedError } from '../engine/journal/journal.ts';
 import { maxRecentRunsToInspect } from '../engine/journal/stored-runs.ts';
-import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
+import { findCompletedHandover, isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { findDrainedNode, type DrainedNode } from '../engine/journal/drained-node.ts';
@@ -17,6 +17,9 @@ import { notStartedOutput } from './json/status.ts';
  */
 export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
+  // A process may have died between ending a run and beginning the rollback that takes over from it.
+  const newest = getStateOrThrow(runs.at(-1));
+  if (newest !== undefined && findCompletedHandover(newest) !== undefined) return newest;
   for (const run of runs.slice(-maxRecentRunsToInspect).reverse()) {
     const state = getStateOrThrow(run);
     if (state !== undefined && !isRunOver(state)) return state;

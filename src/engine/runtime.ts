@@ -56,8 +56,6 @@ export interface Runtime {
   readonly onBug?: (machine: string, error: unknown) => void;
   /** Called with what was read about each guest or other machine that can be patched. */
   readonly onSystemInspected?: (machine: string, system: InspectedSystem) => void;
-  /** Set while a run is being cancelled for this rollback, which takes over some of its temporary changes. */
-  readonly replacedBy?: Rollback;
   readonly version: string;
   /**
    * Builds a curl configuration that lets another node (`peer`) send an alert if the node that runs proxroll is not back from its reboot
@@ -246,6 +244,8 @@ export interface NodePatchStage {
   check(cluster: ClusterState, config: Config, selection: PreflightCheckScope): readonly Finding[];
   /** Finds out what a rollback would take back, without changing anything. A finding says why it is not possible. */
   resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding>;
+  /** Predicts where the guests run, and which nodes are in service, once the changes have been reverted. */
+  predictStateAfterRevert(cluster: ClusterState, config: Config, changes: readonly TemporaryChange[]): ClusterState;
   /** Lists the commands that refresh the package lists on the selected nodes. */
   listRefreshes(cluster: ClusterState, config: Config, only: readonly string[]): readonly PackageListRefresh[];
   /**

@@ -141,6 +141,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.map(formatStageName).join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}`,
       );
     case 'run.resumed':
+      if (event.handover !== undefined)
+        return info(`run is being ended${formatCaller(event)} for the rollback of ${event.handover.rollback.node}`);
       return info(`run resumed${formatCaller(event)}${formatWindowOverride(event)}: ${formatStepProgress(state)}`);
     case 'steps.planned':
       return describeWave(event, state, getStepKindWithoutStage);
@@ -269,7 +271,7 @@ function describeWave(
   const name = formatWaveName(wave, manualNode === undefined ? 'upgrade' : 'maintenance');
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${name}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
-  return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
+  return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back' && wave !== 'handover', formatKind)}`);
 }
 
 function formatSelectedNodes({

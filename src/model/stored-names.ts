@@ -87,6 +87,7 @@ export const commandOutputLayout = { plan: planLayout, findings: finding } as co
 
 const eventLayout = {
   rollback: { inherited: temporaryChangeLayout },
+  handover: { rollback: { inherited: temporaryChangeLayout }, plan: planLayout, findings: finding, accepted: finding },
   change: temporaryChangeLayout,
   plan: planLayout,
   ...pause,

@@ -133,7 +133,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         ),
       };
     case 'run.resumed':
-      return buildResumedRebootMessage(state, at);
+      return event.handover === undefined ? buildResumedRebootMessage(state, at) : undefined;
     case 'guests.probed':
     case 'run.began':
     case 'steps.planned':

@@ -61,7 +61,8 @@ import { reportKilledService } from './killed-service.ts';
 import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
 import { createLostDrainActions } from './lost-drain-actions.ts';
 import { createRejectionActions } from './rejection-actions.ts';
-import { prepareRollback } from '../../engine/lifecycle/begin-rollback.ts';
+import { planRollback } from '../../engine/lifecycle/begin-rollback.ts';
+import { findRunAwaitingRollback } from '../../engine/lifecycle/take-over.ts';
 import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 
@@ -75,7 +76,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
   /** Finds the run that this process has started, resumed or cancelled, even if it is already over. */
   let findEndedRun: (() => Promise<string | undefined>) | undefined;
-  /** Holds the id of the run that this process has asked a rollback to end. The rollback's own run is the one to watch. */
+  /** Holds the id of the run that this process has asked a rollback to end. What it did before the handover is not shown. */
   let replacedRun: string | undefined;
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
@@ -116,11 +117,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       return planned;
     },
     planRollback: async (request) => {
-      const prepared = await prepareRollback(toReadOnlyRuntime(runtime), request);
-      if ('check' in prepared) return prepared;
-      const planned = await discoverClusterAndBuildPlan(prepared, { nodes: [request.node] });
-      await savePlanByDigest(store, planned.plan);
-      return planned;
+      const readOnly = toReadOnlyRuntime(runtime);
+      const planned = await planRollback(readOnly, request, globals.accept ?? []);
+      if ('check' in planned) return planned;
+      const { cluster, findings, plan } = planned;
+      await savePlanByDigest(store, plan);
+      return { cluster, findings: [...(await listClusterHoldFindings(readOnly)), ...findings], plan };
     },
     fetchChangelogs: (plan) => fetchPlanChangelogs(localShell, plan, clock),
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
@@ -229,7 +231,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     cancel: async () => {
       const isRunning = await isServiceActive();
       if (isRunning) await sendControlRequest(store, 'stop', caller);
-      const unfinished = await findUnfinishedRun(store);
+      const unfinished = (await findUnfinishedRun(store)) ?? (await findRunAwaitingRollback(store));
       findEndedRun = () => Promise.resolve(unfinished?.run);
       if (isRunning) return 'accepted';
       if (unfinished === undefined) return 'nothing';

@@ -12,8 +12,8 @@ import { countEntriesBeforeUndrain } from '../../engine/journal/drained-node.ts'
 import { readStepProgress } from '../../engine/journal/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
 import { isTransientError } from '../../engine/steps/transient-errors.ts';
-import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
+import { findUnfinishedRun, listRuns } from '../../engine/journal/stored-runs.ts';
+import { findCompletedHandover, type RunState } from '../../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../engine/journal/run-state-reducer.ts';
 import type { FollowRunResult } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
@@ -37,10 +37,10 @@ const serviceRestartGraceMs = 10_000;
 
 /**
  * Polls the journal and calls `onEntry` for each new entry, until the service ends or a signal aborts. The entries that exist already
- * are reported first, except those of a drain that is over.
+ * are reported first, except those of a drain that is over, and those before a handover.
  *
  * @param findEndedRun Returns the run that the service has worked on, which may be over before a poll sees it.
- * @param replacedRun A run that the service ends before it begins the one to follow.
+ * @param replacedRun A run that the service is to end for a rollback. It is followed from the start of that handover.
  * @throws CommandRefusedError if another release of proxroll has taken over the journal.
  * @throws the error of the last status query if systemd does not answer for a minute.
  */
@@ -65,19 +65,26 @@ export async function followRunJournal(
     if (service instanceof Error) unavailableSince ??= clock.elapsed();
     else unavailableSince = undefined;
     if (!(service instanceof Error)) run ??= service.active ? (await findUnfinishedRun(store))?.run : await findEndedRun?.();
-    if (run === replacedRun) run = undefined;
     const text = run === undefined ? undefined : await store.read(getJournalPath(run));
     if (run !== undefined && text?.includes('\n') === true) {
       const { entries } = parseFollowedJournal(run, text, version);
+      const handoverIndex = entries.map(({ event }) => event.type === 'run.resumed' && event.handover !== undefined).lastIndexOf(true);
       const cancelling = service instanceof Error || service.active ? await readCancelRequest(store) : undefined;
       if (state !== undefined) state = { ...state, cancelling };
-      const outdatedCount = reportedCount === 0 ? countEntriesBeforeUndrain(entries) : 0;
-      for (const [index, entry] of entries.slice(reportedCount).entries()) {
+      const outdatedCount = reportedCount === 0 ? Math.max(countEntriesBeforeUndrain(entries), handoverIndex) : 0;
+      const known = run === replacedRun && handoverIndex < 0 ? [] : entries;
+      for (const [index, entry] of known.slice(reportedCount).entries()) {
         state = { ...applyJournalEntry(state, entry), cancelling };
         if (index >= outdatedCount) onEntry(entry, state);
       }
-      reportedCount = entries.length;
+      reportedCount = known.length;
       onDoing?.(await readStepProgress(store, run));
+    }
+    // The rollback that has taken over is followed next.
+    const newest = state !== undefined && findCompletedHandover(state) !== undefined ? (await listRuns(store)).at(-1) : run;
+    if (newest !== run) {
+      [run, state, reportedCount] = [newest, undefined, 0];
+      continue;
     }
     const isRebooting = state !== undefined && isLocalNodeRebooting(state);
     rebootingSince = isRebooting ? (rebootingSince ?? clock.elapsed()) : undefined;

@@ -164,6 +164,14 @@ const migrationSummary = object<MigrationSummary>({
   sentTo: [optional(text), 'The node to which the HA manager would send the first of them.'],
 });
 
+const replacedRun = object<NonNullable<Plan['replaces']>>({
+  run: [text, "The run's id."],
+  undoes: [
+    list(object<Item<NonNullable<Plan['replaces']>['undoes']>>({ id: [text, 'The id of the change.'], what: [text, 'What is in place.'] })),
+    'Its temporary changes that are undone before the rollback.',
+  ],
+});
+
 const plannedHook = object<Item<Plan['hooks']>>({
   name: [text, "The hook's name in the configuration."],
   before: [optional(texts), 'The command that runs before each subject.'],
@@ -219,6 +227,7 @@ export const plan = named(
     hooks: [optional(list(plannedHook)), 'The hooks that the run calls.'],
     targets: targetsField,
     manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
+    replaces: [optional(replacedRun), 'The unfinished run that a rollback ends first.'],
     kernelDecisions: [optional(kernelDecisions), 'What was decided about new kernels.'],
   }),
 );

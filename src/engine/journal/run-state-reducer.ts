@@ -118,6 +118,8 @@ function reduceEvent(
   switch (event.type) {
     case 'run.resumed': {
       const { type, by, ...resumed } = event;
+      // A run that is being handed over accepts nothing, and its steps stay where they are.
+      if (resumed.handover !== undefined) return { ...resumed, phase: 'running', resumedAtMs: at, pauses: closeOpenPauses(state, at) };
       for (const [id, stepState] of steps) {
         if (stepState.status !== 'in-flight') continue;
         steps.set(id, withFirstStartTime(stepState.held === 'until-resumed' ? { ...stepState, held: undefined } : stepState));

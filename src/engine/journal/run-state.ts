@@ -3,6 +3,7 @@ import type { ProgressByStep } from '../../model/run/progress.ts';
 import type { RunEventPayload, StepCrashRecoveryData, UnfinishedMachine } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
+import type { RollbackHandover } from '../../model/run/handover.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import type { TemporaryGuestChange, TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { Plan } from '../../model/plan/plan.ts';
@@ -80,6 +81,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly refused?: string;
   /** The node whose rollback has ended this run. */
   readonly handedOver?: string;
+  /** The rollback that is taking over from this run. It has done so once `handedOver` is set. */
+  readonly handover?: RollbackHandover;
   /** The machines that a cancelled run has left failed or partly patched. */
   readonly unfinished?: readonly UnfinishedMachine[];
   /** The live progress of running steps. It does not come from the journal and is used only for display. */
@@ -213,6 +216,11 @@ export function shouldReplanWithNewPackages({ paused, approved }: Pick<RunState,
 
 export function isRunOver(state: RunState): boolean {
   return state.phase === 'finished' || state.phase === 'abandoned';
+}
+
+/** Returns the rollback for which the run has ended. If the run is the newest one, that rollback has yet to begin. */
+export function findCompletedHandover({ handover, handedOver }: RunState): RollbackHandover | undefined {
+  return handedOver === undefined ? undefined : handover;
 }
 
 export function listActiveGuestMoves({ guests }: Pick<RunState, 'guests'>): readonly GuestMove[] {

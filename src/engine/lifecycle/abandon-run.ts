@@ -1,4 +1,4 @@
-/** Ends a run that was cancelled or refused. */
+/** Ends a run that was cancelled, refused or replaced by a rollback. */
 import { runQuery } from '../../clients/core/query.ts';
 import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -14,11 +14,17 @@ import {
   sendRefusal,
   readPauseOrCancelRequestUser,
   readRefusalReason,
+  throwIfPauseOrCancelRequested,
 } from './control-requests.ts';
 import { checkHealthAfterCancellation } from '../safety/final-health-check.ts';
 import { executeRevertSteps } from './revert-changes.ts';
 import { listUnfinishedMachines } from './unfinished-work.ts';
-import { listChangesToHandOver } from './rollback-handover.ts';
+import type { RunEventPayload } from '../../model/run/event.ts';
+import type { RollbackHandover } from '../../model/run/handover.ts';
+import type { HealthProblem } from '../../model/run/health.ts';
+import type { Rollback } from '../../model/run/rollback.ts';
+import { executeStep } from '../steps/execute-step.ts';
+import { listChangesToRevertAtHandover } from './rollback-handover.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 
@@ -33,22 +39,56 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   const by = await readPauseOrCancelRequestUser(store);
   const refused = refusal ?? (await readRefusalReason(store));
   await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  const revertChanges = async (): Promise<void> => {
+  const { nodes } = context.runtime.stages;
+  await windDownRun(() => executeRevertSteps(nodes.planRevertSteps(context.state().temporaryChanges), context, 'stop'), context);
+  await recordEndOfRun(await checkHealthAfterCancellation(context), omitUndefined({ by, refused }), context);
+  await clearControlRequest(store);
+}
+
+/**
+ * Ends the run for the rollback that takes over from it. The bad version is rejected first, so that the run is never gone while that version
+ * is still allowed. No request is written or erased here, because one that arrives too late for this run is meant for the rollback.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+ */
+export async function endRunForRollback({ rollback, plan, by }: RollbackHandover, context: RunContext): Promise<void> {
+  const { node } = rollback;
+  const rejections = plan.nodePlans
+    .flatMap(({ steps }) => steps)
+    .flatMap((step) => (step.kind === 'reject' ? [{ ...step, id: `handover/${node}/reject` }] : []));
+  await context.record({ type: 'steps.planned', wave: 'handover', steps: rejections });
+  for (const step of rejections) await executeStep(step, context);
+  // To its own steps, the run looks cancelled, which keeps them from making another attempt.
+  const ending: RunContext = { ...context, readControlRequest: () => Promise.resolve('stop') };
+  await windDownRun(() => executeRevertSteps(planRevertStepsAtHandover(rollback, context), context, 'stop-or-pause'), ending);
+  await throwIfPauseOrCancelRequested(`the rollback of ${node} has only rejected the bad version`, context);
+  // The health of the machines is not checked, because the rollback is about to repair the damage.
+  await recordEndOfRun([], { ...omitUndefined({ by }), handedOver: node }, ending);
+}
+
+/** Finishes the interrupted turns, reverts temporary changes, and journals how far each unfinished step got. */
+async function windDownRun(revertChanges: () => Promise<void>, context: RunContext): Promise<void> {
+  const { nodes } = context.runtime.stages;
+  await finishCancelledTurns(async () => {
     // The HA manager brings its guests home once the maintenance ends, and nothing would then show that they were away.
-    await context.runtime.stages.nodes.recordHaActivity(context);
-    await executeRevertSteps(planFinalRevertSteps(context), context, true);
-    await context.runtime.stages.nodes.recordHaActivity(context, true);
-  };
-  await finishCancelledTurns(revertChanges, context);
+    await nodes.recordHaActivity(context);
+    await revertChanges();
+    await nodes.recordHaActivity(context, true);
+  }, context);
   for (const { step } of [...context.state().steps.values()]) await recordPartialResult(step, context);
-  // A rollback that takes the run over is about to repair the damage.
-  const damaged = context.runtime.replacedBy === undefined ? await checkHealthAfterCancellation(context) : [];
+}
+
+async function recordEndOfRun(
+  damaged: readonly HealthProblem[],
+  cause: Pick<RunEventPayload<'run.abandoned'>, 'by' | 'refused' | 'handedOver'>,
+  context: RunContext,
+): Promise<void> {
   const unfinished = [
     ...(await listUnfinishedMachines(context)),
     ...damaged.map(({ subject, problem }) => ({ node: subject, left: [problem] })),
   ];
   await endAllDisruptions(context, 'cancelled');
-  await runHooksAfterRun(refused === undefined ? 'cancelled' : 'failed', context);
+  await runHooksAfterRun(cause.refused === undefined ? 'cancelled' : 'failed', context);
   const [kernels] = await Promise.all([context.runtime.stages.nodes.listFinalKernelProblems(context), removeFinishedUnits(context)]);
   const unhealthy = [...damaged, ...kernels];
   for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });
@@ -57,17 +97,24 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
     outstanding: context.state().temporaryChanges.map(formatUnrevertedChange),
     ...(unfinished.length === 0 ? {} : { unfinished }),
     ...(unhealthy.length === 0 ? {} : { unhealthy }),
-    ...omitUndefined({ by, refused, handedOver: context.runtime.replacedBy?.node }),
+    ...cause,
   });
-  await clearControlRequest(store);
 }
 
-function planFinalRevertSteps({ runtime: { stages, replacedBy }, state }: RunContext): readonly Step[] {
-  if (replacedBy === undefined) return stages.nodes.planRevertSteps(state().temporaryChanges);
-  const handedOver = listChangesToHandOver(state(), replacedBy);
-  const changes = state().temporaryChanges.filter((change) => !handedOver.includes(change));
+/** A node whose HA maintenance ends gets a `return` step too, which waits until the HA manager has brought its guests home. */
+function planRevertStepsAtHandover(rollback: Rollback, { runtime, state }: RunContext): readonly Step[] {
+  const changes = listChangesToRevertAtHandover(state(), rollback);
   const vmids = changes.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
-  return stages.nodes.planRevertSteps(changes).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
+  const steps = runtime.stages.nodes.planRevertSteps(changes);
+  // An earlier process may have ended the maintenance, and died before the guests were home.
+  const leavingMaintenance = [...[...state().steps.values()].map(({ step }) => step), ...steps].filter(
+    ({ id, kind, node }) =>
+      kind === 'maintenance-off' && id.startsWith('put-back/') && (node !== rollback.node || steps.some((step) => step.id === id)),
+  );
+  const waits = [...new Set(leavingMaintenance.map(({ node }) => node))]
+    .filter((node) => !steps.some((step) => step.kind === 'return' && step.node === node))
+    .map((node): Step => ({ id: `put-back/${node}/return`, kind: 'return', node, why: 'the HA manager moves its guests back' }));
+  return [...steps, ...waits].map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
 }
 
 /** Removes this run's finished transient systemd units, which would block the next run. Units that are still running are kept. */

@@ -20,7 +20,7 @@ import { convertErrorToPause } from '../steps/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from './cluster-lock.ts';
 import { RunStartRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
-import { revertAndAbandonRun } from './abandon-run.ts';
+import { endRunForRollback, revertAndAbandonRun } from './abandon-run.ts';
 import { executeRevertSteps } from './revert-changes.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
@@ -68,7 +68,7 @@ export interface RunOptions {
   readonly onFindings: (findings: readonly Finding[], cluster: ClusterState) => void;
   /** Called with the reason why a rollback is not possible, or why a target cannot be used. */
   readonly onRefusal?: (finding: Finding) => void;
-  /** Called with the run that a rollback has ended, before that rollback begins. */
+  /** Called with the run that a rollback has ended, before that rollback's first step. */
   readonly onReplaced?: (state: RunState) => Promise<void>;
   /** Called each time the run reads the cluster state. */
   readonly onClusterState?: (cluster: ClusterState) => void;
@@ -109,6 +109,10 @@ export async function executeRun(
   const silenceRenewal = keepSilencesAlive(context, done.signal);
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
+    if (journal.state.handover !== undefined) {
+      await endRunForRollback(journal.state.handover, context);
+      return { kind: 'abandoned', state: journal.state };
+    }
     if (from !== 'beginning') await runtime.stages.nodes.recordHaActivity(context);
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
     await runtime.stages.nodes.recordHaActivity(context, true);

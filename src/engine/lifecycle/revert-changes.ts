@@ -3,7 +3,7 @@ import { formatUnrevertedChange, isAwaitingOfflineServer, type TemporaryChange }
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../run-context.ts';
-import { ProcessStoppedError, ignoringControlRequests } from './control-requests.ts';
+import { ProcessStoppedError, ignoringCancellation, ignoringControlRequests } from './control-requests.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
@@ -18,17 +18,23 @@ export async function revertTemporaryChanges(changes: readonly TemporaryChange[]
 /**
  * Executes revert steps. A step that fails only causes a warning, and its temporary changes stay in the journal.
  *
- * @param isResumable - If true, a `ProcessStoppedError` is rethrown so that a later process reverts the rest.
+ * @param interruptedBy - What may end this work early, so that a later process reverts the rest: a `ProcessStoppedError`, or also the
+ *   `PauseError` of a user's request.
  */
-export async function executeRevertSteps(steps: readonly Step[], outer: RunContext, isResumable = false): Promise<void> {
-  const context = ignoringControlRequests(outer);
+export async function executeRevertSteps(
+  steps: readonly Step[],
+  outer: RunContext,
+  interruptedBy: 'nothing' | 'stop' | 'stop-or-pause' = 'nothing',
+): Promise<void> {
+  const context = interruptedBy === 'stop-or-pause' ? ignoringCancellation(outer) : ignoringControlRequests(outer);
   if (steps.length === 0) return;
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
   for (const step of steps) {
     try {
       await executeStep(step, context);
     } catch (error) {
-      if (isResumable && error instanceof ProcessStoppedError) throw error;
+      if (interruptedBy !== 'nothing' && error instanceof ProcessStoppedError) throw error;
+      if (interruptedBy === 'stop-or-pause' && error instanceof PauseError && error.code === 'asked') throw error;
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
       if (pause instanceof PauseError) await recordRevertPrecondition(step, pause, context);

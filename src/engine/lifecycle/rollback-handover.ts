@@ -1,27 +1,24 @@
 /** Decides which temporary changes an unfinished run leaves to the rollback that replaces it. */
 import type { Rollback } from '../../model/run/rollback.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
-import type { RunState } from '../journal/run-state.ts';
+import type { GuestMove, RunState } from '../journal/run-state.ts';
+
+type ReplacedRunState = Pick<RunState, 'temporaryChanges' | 'guests'>;
 
 /**
- * Lists the changes that keep the node out of service. Reverting them would move its guests onto the bad version, only to move them away
- * again. A guest that has failed to start on the node is handed over too, because the bad version may be the cause. Any other guest that
- * is stopped, or whose last operation did not succeed, stays with the run whose journal knows how to restore it.
+ * Lists the changes that keep the node out of service. Reverting them would move its guests onto the bad version or start them there, only
+ * to move or stop them again. A guest that may be in the middle of a move or a shutdown stays with the run whose journal knows how to
+ * restore it.
  */
 export function listChangesToHandOver(
-  { temporaryChanges, guests }: Pick<RunState, 'temporaryChanges' | 'guests'>,
+  { temporaryChanges, guests }: ReplacedRunState,
   { node, kind }: Pick<Rollback, 'node' | 'kind'>,
 ): readonly TemporaryChange[] {
+  const findLastMove = (vmid: number): GuestMove | undefined => guests.filter((move) => move.vmid === vmid).at(-1);
   // The HA manager starts no guest on a node in maintenance.
-  const awaitsHaStart = temporaryChanges.some((change) => change.kind === 'ha-stopped' && change.home === node);
-  const isRunningElsewhere = (vmid: number): boolean => {
-    const last = guests.filter((move) => move.vmid === vmid).at(-1);
-    return last === undefined || (last.end === 'arrived' && last.how !== 'halt' && last.how !== 'offline-migration');
-  };
-  const hasFailedToStart = (vmid: number): boolean => {
-    const last = guests.filter((move) => move.vmid === vmid).at(-1);
-    return last?.how === 'start' && last.end === 'stayed' && last.from === node;
-  };
+  const awaitsHaStart = temporaryChanges.some(
+    (change) => change.kind === 'ha-stopped' && change.home === node && !isStoppedOn(node, findLastMove(change.vmid)),
+  );
   return temporaryChanges.filter((change) => {
     switch (change.kind) {
       case 'ha-maintenance':
@@ -32,13 +29,43 @@ export function listChangesToHandOver(
       case 'kernel-trial':
         return change.node === node && kind === 'kernel';
       case 'guest-moved':
-        return (change.onBehalfOf ?? change.home) === node && change.askedAtMs === undefined && isRunningElsewhere(change.vmid);
+        return (
+          [change.home, change.onBehalfOf].includes(node) &&
+          change.askedAtMs === undefined &&
+          isRunningAwayFrom(change.home, findLastMove(change.vmid))
+        );
       case 'guest-stopped':
-        return change.home === node && change.onBehalfOf === undefined && hasFailedToStart(change.vmid);
+        return change.home === node && change.onBehalfOf === undefined && isStoppedOn(node, findLastMove(change.vmid));
+      case 'ha-stopped':
+        return change.home === node && !awaitsHaStart;
+      case 'guest-left':
+        return change.home === node;
       case 'ha-moved':
-        return change.home === node && isRunningElsewhere(change.vmid);
+        return change.home === node && isRunningAwayFrom(node, findLastMove(change.vmid));
       default:
         return false;
     }
   });
+}
+
+/** Lists the changes that the replaced run reverts itself, before the rollback begins. */
+export function listChangesToRevertAtHandover(
+  run: ReplacedRunState,
+  rollback: Pick<Rollback, 'node' | 'kind'>,
+): readonly TemporaryChange[] {
+  const handedOver = listChangesToHandOver(run, rollback);
+  return run.temporaryChanges.filter((change) => !handedOver.includes(change));
+}
+
+/** A guest that could not migrate home still runs where it was. The bad version is the likely cause, so the move is not tried again. */
+function isRunningAwayFrom(home: string, last: GuestMove | undefined): boolean {
+  if (last === undefined) return true;
+  if (last.how === 'halt' || last.how === 'offline-migration') return false;
+  if (last.end !== 'stayed') return last.end === 'arrived';
+  return last.how !== 'start' && last.to === home && last.down !== true && last.mayStop !== true;
+}
+
+/** The guest was shut down for the node's reboot, or has failed to start there. */
+function isStoppedOn(node: string, last: GuestMove | undefined): boolean {
+  return last?.from === node && (last.how === 'shutdown' ? last.end === 'arrived' : last.how === 'start' && last.end === 'stayed');
 }

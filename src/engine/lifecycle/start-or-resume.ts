@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { listChangedSettings } from '../../config/format.ts';
 import { listProtectedGuests } from '../../config/selector-problems.ts';
 import { admitRun, mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -14,7 +13,7 @@ import type { StateStore } from '../../ports/store.ts';
 import { waitUntilRunMayStart } from '../safety/await-admission.ts';
 import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
-import { readCancelRequest, clearControlRequest, readControlRequest, sendControlRequest } from './control-requests.ts';
+import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
 import { findCounterAheadOfClock } from '../journal/counter.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
 import { clearLastStartAttemptForRun, saveLastStartAttempt } from './last-start.ts';
@@ -56,7 +55,10 @@ import { createWaitContext } from '../steps/wait.ts';
 import { isAtOrAfter, type Timeline } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import { prepareRollback } from './begin-rollback.ts';
-import type { RollbackRequest } from '../../model/run/rollback.ts';
+import { listRunSettings } from './run-settings.ts';
+import { admitHandover, beginRunAfterHandover, completeInterruptedHandover } from './take-over.ts';
+import type { RollbackHandover } from '../../model/run/handover.ts';
+import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { withKernelPolicy } from '../planning/kernel-policy.ts';
 import { applyTargets, limitRuntimeToTargets } from '../targets/limit-runtime.ts';
 import { readApprovedTargets } from '../planning/approval.ts';
@@ -97,7 +99,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   const undrain = await readAndClearUndrainRequest(store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
   const hold = await readClusterHoldForScheduledRun(trigger, runtime);
-  const unfinished = await findUnfinishedRun(store);
+  const unfinished = (await findUnfinishedRun(store)) ?? (await completeInterruptedHandover(runtime, options));
   const drainedNode = unfinished && findDrainedNode(unfinished)?.node;
   const run = unfinished === undefined ? undefined : { ...unfinished, drainedNode, cancelling: await readCancelRequest(store) };
   // A process that died while it was pausing has left the resume marker behind, which would start the service after every boot.
@@ -106,20 +108,26 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   if (verdict.kind === 'held') return verdict;
   if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
   if (unfinished !== undefined && (await isCancelled(store, unfinished))) {
-    const outcome = await resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, true);
+    const outcome = await resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, 'cancel');
     return outcome.kind === 'abandoned' ? describeEndedRun(outcome.state) : outcome;
   }
   const rollback = trigger.kind === 'operator' ? trigger.rollback : undefined;
-  if (unfinished !== undefined && rollback?.replaces === unfinished.run)
-    return replaceRunWithRollback(runtime, options, rollback, unfinished);
+  const replacing = rollback?.replaces === unfinished?.run ? rollback : undefined;
+  if (unfinished !== undefined && replacing !== undefined && unfinished.handover === undefined)
+    return replaceRunWithRollback(runtime, options, replacing, unfinished);
   const ended = await removeStaleResumeMarker(store);
-  if (ended !== undefined) {
+  // The marker may still name the run from which the unfinished rollback has taken over.
+  if (ended !== undefined && ended.run === (unfinished ?? ended).run) {
     await releaseLeftoverClusterLock(runtime, ended);
     return describeEndedRun(ended);
   }
+  if (unfinished?.handover !== undefined)
+    return replacing === undefined
+      ? handOverRun(runtime, options, unfinished, unfinished.handover)
+      : replaceRunWithRollback(runtime, options, replacing, unfinished);
   const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
   const admitted = await withKernelPolicy(timed, trigger, unfinished);
-  if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, false);
+  if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');
   // A request left over from an earlier run must not affect this run. Any later one is meant for it.
   await clearControlRequest(store);
   if (trigger.kind === 'timer') return beginPatchRun(admitted, options);
@@ -145,24 +153,33 @@ async function beginRollback(runtime: Runtime, options: RunOptions, request: Rol
   return 'check' in prepared ? refuseStart(prepared, options) : beginRun(prepared, { ...options, only: [request.node] });
 }
 
-/** The unfinished run is only ended if the rollback is possible. If this process dies meanwhile, the next one cancels that run as usual. */
+/** The unfinished run is only ended if the rollback is possible. */
 async function replaceRunWithRollback(
   runtime: Runtime,
   options: RunOptions,
   request: RollbackRequest,
   unfinished: RunState,
 ): Promise<RunExecutionResult> {
-  const rollback = await runtime.stages.nodes.resolveRollback(runtime, request);
-  if ('check' in rollback) return refuseStart(rollback, options);
+  const handover = await admitHandover(runtime, options, request, unfinished);
   // A cancellation that has arrived meanwhile is meant for the rollback too.
-  if (await isCancelled(runtime.ports.store, unfinished)) return resumeRun(runtime, options, unfinished, true);
-  await sendControlRequest(runtime.ports.store, 'cancel', options.by);
-  await writeResumeMarker(runtime.ports.store, unfinished.run);
-  const outcome = await resumeRun({ ...runtime, replacedBy: rollback }, options, unfinished, true);
-  if (outcome.kind !== 'abandoned') return outcome;
-  await options.onReplaced?.(outcome.state);
-  // The request is resolved again, because the cancellation may have moved guests or lifted the pin of a trial boot.
-  return beginRollback(runtime, options, request);
+  if (await isCancelled(runtime.ports.store, unfinished)) return resumeRun(runtime, options, unfinished, 'cancel');
+  return 'kind' in handover ? handover : handOverRun(runtime, options, unfinished, handover);
+}
+
+async function handOverRun(
+  runtime: Runtime,
+  options: RunOptions,
+  unfinished: RunState,
+  handover: RollbackHandover,
+): Promise<RunExecutionResult> {
+  const outcome = await resumeRun(withoutMaintenanceWindows(runtime), options, unfinished, handover);
+  if (!isHandedOver(outcome)) return outcome;
+  const begun = await beginRunAfterHandover(runtime, options, outcome.state, handover);
+  return resumeRun(withOriginalOptions(runtime, begun), options, begun, 'begin');
+}
+
+function isHandedOver(outcome: RunExecutionResult): outcome is Extract<RunExecutionResult, { kind: 'abandoned' }> {
+  return outcome.kind === 'abandoned' && outcome.state.handedOver !== undefined;
 }
 
 function refuseStart(finding: Finding, options: RunOptions): RunExecutionResult {
@@ -191,12 +208,6 @@ function refuseUndrain(node: string): RunExecutionResult {
     kind: 'blocked',
     findings: [{ check: 'lock', severity: 'blocker', subject: node, headline: `${node} is not drained`, evidence: '', advice }],
   };
-}
-
-/** Lists the settings that the journal records. A drain or rollback sets `upgrade` and `reboot` for itself, so they would be misleading. */
-function listRunSettings({ config }: Runtime): readonly string[] {
-  const patches = config.manualNode === undefined && config.rollback === undefined;
-  return listChangedSettings(patches ? config : { ...config, upgrade: 'full', reboot: 'when-needed' });
 }
 
 /** Returns the fields of the `run.began` event that mark a run which installs nothing. */
@@ -312,19 +323,26 @@ async function markLockAsDrain(
 /**
  * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
  * state directory already keeps other processes from writing the journal.
+ *
+ * @param purpose - `begin` is for a rollback whose journal this process has just begun. A handover ends the run for its rollback.
  */
-async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunState, toCancel: boolean): Promise<RunExecutionResult> {
+async function resumeRun(
+  runtime: Runtime,
+  options: RunOptions,
+  unfinished: RunState,
+  purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover,
+): Promise<RunExecutionResult> {
   const { store, clock } = runtime.ports;
   const journal = await Journal.open(store, clock, unfinished.run);
-  if (!toCancel) assertKnownSteps(journal, runtime.stages);
+  if (purpose === 'resume') assertKnownSteps(journal, runtime.stages);
   journal.listen(options.onEvent);
   await deleteUsedApproval(runtime, unfinished, options.trigger);
   // Resuming a paused run clears the pause request. If the run was interrupted instead, the request is kept, because the run has not
   // handled it yet.
-  if (unfinished.phase === 'paused' && !toCancel) await clearControlRequest(store);
+  if (unfinished.phase === 'paused' && purpose === 'resume') await clearControlRequest(store);
   let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
   try {
-    ready = await waitForClusterAndLock(runtime, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
+    ready = await waitForClusterAndLock(runtime, options.stop, journal, formatRetryCommand(purpose));
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     return pauseWithoutClusterLock(error, journal, store);
@@ -334,15 +352,23 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
   return runThenReleaseLock(store, taken.lock, async () => {
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttemptForRun(store, unfinished);
-    if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
-    const settings = listRunSettings(runtime);
-    const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
-    const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
-    await journal.record({
+    if (purpose === 'cancel' || purpose === 'begin')
+      return executeRun(runtime, options, journal, first, taken.lock, purpose === 'cancel' ? 'cancelled' : 'beginning');
+    const resumed = {
       type: 'run.resumed',
       node: first.ownNode,
       bootId: getNodeBootId(first, first.ownNode),
       version: runtime.version,
+    } as const;
+    if (purpose !== 'resume') {
+      await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: purpose });
+      return executeRun(runtime, options, journal, first, taken.lock, 'middle');
+    }
+    const settings = listRunSettings(runtime);
+    const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
+    const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
+    await journal.record({
+      ...resumed,
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
       ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
@@ -358,6 +384,11 @@ async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunS
       isFreshFromPause(unfinished, readTimeline(journal)) ? 'pause' : 'middle',
     );
   });
+}
+
+function formatRetryCommand(purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
+  if (typeof purpose === 'object') return formatRollbackCommand(purpose.request);
+  return purpose === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
 }
 
 const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
@@ -378,10 +409,11 @@ function isFreshFromPause({ phase, pauses, steps }: RunState, timeline: Timeline
 }
 
 /**
- * Runs `work` and then releases the cluster lock, with three exceptions:
+ * Runs `work` and then releases the cluster lock, with four exceptions:
  *
  * - If the local node is rebooting, the lock is kept so that no other run starts before the node is back.
  * - If a node is drained for manual maintenance, the lock is kept so that proxroll on other nodes starts nothing meanwhile.
+ * - If a rollback takes over, the lock and the resume marker are kept for its run.
  * - If `work` throws, the lock is left to expire, because the last command (such as a reboot) may still take effect.
  */
 async function runThenReleaseLock(
@@ -391,6 +423,7 @@ async function runThenReleaseLock(
 ): Promise<RunExecutionResult> {
   const outcome = await work();
   if (outcome.kind === 'leaving' || (outcome.kind === 'paused' && findDrainedNode(outcome.state) !== undefined)) return outcome;
+  if (isHandedOver(outcome)) return outcome;
   await lock.release();
   // The marker of an ended run is removed last. If this process dies before the release, the marker makes the next one release the lock.
   if (outcome.kind !== 'paused') await removeResumeMarker(store);
@@ -438,7 +471,7 @@ async function waitForClusterAndLock(
   runtime: Runtime,
   stop: AbortSignal,
   journal: Journal,
-  retryCommand: 'proxroll resume' | 'proxroll cancel',
+  retryCommand: string,
 ): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
   const { deadlines } = runtime.config;
   const { node } = journal.state;

@@ -14,6 +14,15 @@ export function withDisruptedGuests<T extends NodePlan | MachinePlan>(turn: T, p
   return { ...turn, disrupts: listGuestsDisruptedBySteps(turn.steps, plan, cluster, config) };
 }
 
+/** Lists the guests that are on another node afterwards, and cannot get there without a restart. */
+export function listGuestsRestartedByMoves(before: ClusterState, after: ClusterState, config: Config): readonly DisruptedGuest[] {
+  const destinations = new Map(valueOrDefault(after.guests, []).map(({ vmid, node }) => [vmid, node]));
+  return valueOrDefault(before.guests, [])
+    .filter((guest) => destinations.get(guest.vmid) !== guest.node)
+    .filter((guest) => evacuationRestartsGuest(chooseEvacuationMethod(guest, before, config), guest.kind))
+    .map((guest) => ({ vmid: guest.vmid, title: formatGuestTitle(guest), effect: 'restart' }));
+}
+
 /** Lists the guests that the steps stop or restart, apart from a guest that the steps patch. */
 export function listGuestsDisruptedBySteps(
   steps: readonly Step[],

@@ -47,7 +47,7 @@ interface PlanFact {
 
 type MachineFact = Omit<PlanFact, 'about'>;
 
-function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], targets }: Plan): readonly PlanFact[] {
+function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], targets, replaces }: Plan): readonly PlanFact[] {
   const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     { about: 'order', data: ['order', order], what: order.join(', ') },
@@ -55,6 +55,7 @@ function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], 
     ...(targets === undefined
       ? []
       : [{ about: 'targets', data: ['targets', targets.nodes, targets.machines], what: describeTargets(targets) }]),
+    ...(replaces?.undoes ?? []).map(({ id, what }) => ({ about: 'unfinished run', data: ['undo', id], what: `undoes: ${what}` })),
     ...nodePlans.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...hooks.map((hook) => ({

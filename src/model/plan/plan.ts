@@ -21,10 +21,18 @@ export interface Plan {
   readonly hooks?: readonly PlannedHook[];
   /** The node that `proxroll drain` empties for manual maintenance. It is missing in the plans of all other runs. */
   readonly manualNode?: string;
+  /** The unfinished run that a rollback ends first. The node plans describe the cluster after that. */
+  readonly replaces?: ReplacedRun;
   /** If this is set, the plan says nothing about any other machine. */
   readonly targets?: RunTargets;
   /** What was decided about new kernels. It is missing if there was nothing to decide. */
   readonly kernelDecisions?: KernelDecisions;
+}
+
+export interface ReplacedRun {
+  readonly run: string;
+  /** The temporary changes that are undone before the rollback's turn. The rollback undoes the others afterwards. */
+  readonly undoes: readonly { readonly id: string; readonly what: string }[];
 }
 
 /** The plan for one node. Whether the node reboots is decided again after its upgrade. */

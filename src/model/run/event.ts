@@ -14,6 +14,7 @@ import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 import type { MachineCveResult } from '../cves/run-results.ts';
 import type { ClockStamp } from '../time/clock-changes.ts';
 import type { HookCall, HookCompletion } from './hook.ts';
+import type { RollbackHandover } from './handover.ts';
 import type { Rollback } from './rollback.ts';
 import type { PackageChange, PackageSet } from '../packages/package-set.ts';
 import type { RunTargets } from '../plan/targets.ts';
@@ -54,6 +55,8 @@ export type RunEvent =
       readonly manualNode?: string;
       /** If this is set, the run only takes an update back on one node (`proxroll rollback`). */
       readonly rollback?: Rollback;
+      /** The plan of a rollback that was admitted before it took over from another run. */
+      readonly plan?: Plan;
       readonly findings?: readonly Finding[];
       /** The findings that were accepted for this run (`--accept`). */
       readonly accepted?: readonly AcceptedFinding[];
@@ -83,6 +86,8 @@ export type RunEvent =
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
       readonly resumedByTimer?: true;
+      /** If this is set, the run does no further work of its own. It is ended, and this rollback then begins. */
+      readonly handover?: RollbackHandover;
     }
   | {
       readonly type: 'steps.planned';
@@ -334,9 +339,10 @@ export type StepGroupId =
 
 /**
  * Identifies a group of steps that belongs to the whole run and not to one machine. `refresh-machines` updates the package lists of
- * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends.
+ * machines that are not nodes. `put-back` reverts temporary changes when the run pauses or ends. `handover` rejects the
+ * bad version before a rollback ends the run.
  */
-export type RunWideStepGroupId = ParallelStepGroupId | 'refresh-machines' | 'restart-ceph' | 'put-back';
+export type RunWideStepGroupId = ParallelStepGroupId | 'refresh-machines' | 'restart-ceph' | 'put-back' | 'handover';
 
 /** The groups whose steps run on several nodes at once. A new plan for such a group replaces its unfinished steps. */
 export const parallelStepGroupIds = ['refresh', 'balancer-off', 'fetch', 'balancer-on'] as const;

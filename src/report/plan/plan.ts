@@ -13,6 +13,7 @@ import {
   type GuestEvacuation,
   type MachinePlan,
   type Plan,
+  type ReplacedRun,
   type MigrationPlanSummary,
   type NodePlan,
 } from '../../model/plan/plan.ts';
@@ -49,6 +50,12 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   const moves = describePlannedMigrations(plan.moves);
   return [
+    ...(plan.replaces === undefined
+      ? []
+      : [
+          colourize('bold', `first, the unfinished run ${plan.replaces.run} ends`),
+          ...describeReplacedRun(plan.replaces).flatMap((text) => wrapWithIndent('  ', text, width)),
+        ]),
     ...(nodePlans.length === 0
       ? []
       : [
@@ -84,6 +91,13 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       : wrapWithIndent('', `This plan covers ${describeTargets(plan.targets)}. Other machines may have updates.`, width)),
     '',
   ].join('\n');
+}
+
+function describeReplacedRun({ undoes }: ReplacedRun): readonly string[] {
+  return [
+    ...undoes.map(({ what }) => `undone: ${what}`),
+    'Guests that it has moved off the node below return after the rollback. Its remaining updates are not installed.',
+  ];
 }
 
 function chooseNodesHeading({ manualNode, nodePlans }: Plan): string {

@@ -269,6 +269,7 @@ export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): stri
   const { phase, beganAtMs, lastAtMs, pauses, paused, cancelling } = state;
   if (getRunOutcome(state) === 'interrupted') return formatInterruptedRunHeadline(state);
   if (cancelling !== undefined && !isRunOver(state)) return `being cancelled${cancelling.by === undefined ? '' : ` by ${cancelling.by}`}`;
+  if (phase === 'running' && state.handover !== undefined) return `being ended for the rollback of ${state.handover.rollback.node}`;
   if (state.manualNode !== undefined) return formatDrainHeadline(state);
   if (phase === 'running') return `running for ${formatDurationExcludingPauses(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;

@@ -6,6 +6,7 @@ import { runPreflightChecks } from './checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';
 import { withStartedGuests } from './discovery/live-guests.ts';
 import { readQuorumVotes } from './discovery/refresh.ts';
+import { predictStateAfterRevert } from './placement/release-prediction.ts';
 import { buildClusterPlan } from './plan/plan.ts';
 import { pveStepHandlers } from './steps/index.ts';
 import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
@@ -36,6 +37,7 @@ export const pveStage: NodePatchStage = {
     return hideFollowOnFindings(findings, cluster, config);
   },
   resolveRollback,
+  predictStateAfterRevert,
   listRefreshes: (seen, config, only) => {
     const hosts = new HostRegistry(seen.ownNode);
     hosts.updateNodes(seen);

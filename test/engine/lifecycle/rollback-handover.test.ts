@@ -33,7 +33,7 @@ test('hands over what keeps the node out of service', () => {
 });
 
 test('keeps the changes of other nodes, and the trial boot for a package', () => {
-  assert.deepEqual(listKinds([{ ...maintenance, node: 'pve3' }, { ...moved, onBehalfOf: 'pve1' }, trial], 'package'), []);
+  assert.deepEqual(listKinds([{ ...maintenance, node: 'pve3' }, { ...moved, home: 'pve3', onBehalfOf: 'pve1' }, trial], 'package'), []);
 });
 
 test('keeps a guest that may not be running', () => {
@@ -64,7 +64,7 @@ test('keeps the flag, trial and guests of another node, and a guest that was ask
   assert.deepEqual(listKinds([maintenance, { kind: 'ha-stopped', ...other, requested: 'started' }]), ['ha-maintenance']);
 });
 
-test('hands over a stopped guest only if it has failed to start on the node', () => {
+test('hands over a stopped guest that has failed to start on the node', () => {
   const stopped = { kind: 'guest-stopped', ...guest } as const;
   const failedStart = { how: 'start', end: 'stayed', from: 'pve2' } as const;
   assert.deepEqual(listKinds([stopped], 'kernel', failedStart), ['guest-stopped']);
@@ -82,4 +82,24 @@ test('hands over a stopped guest only if it has failed to start on the node', ()
   assert.deepEqual(listKinds([stopped]), []);
   for (const other of [{ how: 'halt' }, { end: 'under-way' }, { from: 'pve3' }] as const)
     assert.deepEqual(listKinds([stopped], 'kernel', { ...failedStart, ...other }), []);
+});
+
+test('hands over a guest of the node that was moved to make room for the guests of another', () => {
+  assert.deepEqual(listKinds([{ ...moved, onBehalfOf: 'pve1' }]), ['guest-moved']);
+});
+
+test('hands over a guest that could not migrate home, unless that has taken it down or may do so', () => {
+  const failedReturn = { end: 'stayed', from: 'pve3', to: 'pve2' } as const;
+  assert.deepEqual(listKinds([moved], 'kernel', failedReturn), ['guest-moved']);
+  for (const other of [{ down: true }, { mayStop: true }, { how: 'start' }, { from: 'pve2', to: 'pve3' }] as const)
+    assert.deepEqual(listKinds([moved], 'kernel', { ...failedReturn, ...other }), []);
+});
+
+test('hands over the guests that were shut down or left for the reboot, and then the HA maintenance too', () => {
+  const shutdown = { how: 'shutdown', from: 'pve2' } as const;
+  const suspended = { kind: 'ha-stopped', ...guest, requested: 'started' } as const;
+  assert.deepEqual(listKinds([{ kind: 'guest-stopped', ...guest }], 'kernel', shutdown), ['guest-stopped']);
+  assert.deepEqual(listKinds([{ kind: 'guest-left', ...guest }]), ['guest-left']);
+  assert.deepEqual(listKinds([maintenance, suspended], 'kernel', shutdown), ['ha-maintenance', 'ha-stopped']);
+  assert.deepEqual(listKinds([maintenance, suspended], 'kernel', { ...shutdown, end: 'stayed' }), []);
 });

@@ -1,4 +1,4 @@
-/** Predicts the cluster state after one node has been drained, upgraded to a new release, rebooted and undrained. */
+/** Predicts the cluster state after nodes are back in service: after a release upgrade, or when a run's temporary changes are reverted. */
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
@@ -17,7 +17,26 @@ export interface ReleaseUpgradeTurn {
   readonly changes: readonly TemporaryChange[];
 }
 
+type NodeReturn = Omit<ReleaseUpgradeTurn, 'targetMajor'>;
+
 export function predictStateAfterUpgrade(cluster: ClusterState, config: Config, turn: ReleaseUpgradeTurn): ClusterState {
+  const after = predictStateAfterReturn(cluster, config, turn);
+  return { ...after, nodes: after.nodes.map((node) => (node.name === turn.node ? withRelease(node, turn.targetMajor) : node)) };
+}
+
+/** A node that is down gets no guests back. */
+export function predictStateAfterRevert(cluster: ClusterState, config: Config, changes: readonly TemporaryChange[]): ClusterState {
+  let state = cluster;
+  for (const { name: node } of cluster.nodes.filter(({ online }) => online)) {
+    const own = changes.filter((change) =>
+      'vmid' in change ? change.home === node : change.kind === 'ha-maintenance' && change.node === node,
+    );
+    if (own.length > 0) state = predictStateAfterReturn(state, config, { node, targets: new Map(), changes: own });
+  }
+  return state;
+}
+
+function predictStateAfterReturn(cluster: ClusterState, config: Config, turn: NodeReturn): ClusterState {
   const destinations = listFinalDestinations(cluster, config, turn);
   const freedBytes = new Map<string, number>();
   const free = (node: string, bytes: number) => freedBytes.set(node, (freedBytes.get(node) ?? 0) + bytes);
@@ -31,9 +50,7 @@ export function predictStateAfterUpgrade(cluster: ClusterState, config: Config, 
     return { ...guest, node, status: knownValue({ kind: 'running' }) };
   };
   const guests = destinations.size === 0 ? cluster.guests : mapQueryResult(cluster.guests, (all) => all.map(relocate));
-  const nodes = cluster.nodes.map((node) =>
-    withFreedMemory(node.name === turn.node ? withRelease(node, turn.targetMajor) : node, freedBytes.get(node.name) ?? 0),
-  );
+  const nodes = cluster.nodes.map((node) => withFreedMemory(node, freedBytes.get(node.name) ?? 0));
   const moved = valueOrDefault(guests, []).filter(({ vmid }) => destinations.has(vmid));
   return { ...cluster, nodes, guests, ha: mapQueryResult(cluster.ha, (ha) => withMaintenanceEnded(ha, turn.node, moved)) };
 }
@@ -42,7 +59,7 @@ export function predictStateAfterUpgrade(cluster: ClusterState, config: Config, 
 function listFinalDestinations(
   cluster: ClusterState,
   { return_guests: returnsGuests }: Config,
-  { node, targets, changes }: ReleaseUpgradeTurn,
+  { node, targets, changes }: NodeReturn,
 ): ReadonlyMap<number, string> {
   const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
   const awayForMaintenance = new Set(services.flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [sid] : [])));
