@@ -1,4 +1,5 @@
 /** Checks that a run obeys an operator who asks it to pause or to cancel, and that a paused run waits. */
+import type { RunEvent } from '../../src/model/run/event.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
@@ -26,18 +27,24 @@ function listStandingRequests({ requests, journal, onDisk }: RunHistory): readon
   return requests.flatMap(({ kind, atMs: fromMs }, index) => {
     if (kind !== 'pause' && kind !== 'cancel') return [];
     // The command line refuses a request while there is no run.
-    const phase = lifecycle.filter(({ atMs }) => atMs <= fromMs).at(-1)?.event.type;
-    if (phase === undefined || phase === 'run.finished' || phase === 'run.abandoned') return [];
+    const last = lifecycle.filter(({ atMs }) => atMs <= fromMs).at(-1)?.event;
+    if (last === undefined || last.type === 'run.finished' || (last.type === 'run.abandoned' && !isHandover(last))) return [];
     const withdrawn = requests
       .slice(index + 1)
       .find((next) => next.kind === 'resume' || (kind === 'pause' && next.kind === 'pause-between'));
     // A pause lasts until the paused run is resumed. A process that restarts after a crash must still obey it.
-    const ended = lifecycle.find(
-      ({ atMs, event }, position) =>
-        atMs > fromMs && (event.type === 'run.began' || (kind === 'pause' && lifecycle[position - 1]?.event.type === 'run.paused')),
-    );
+    // A request is spent once its run has ended, unless a rollback takes over from that run: the operator sees one operation.
+    const ended = lifecycle.find(({ atMs, event }, position) => {
+      const previous = lifecycle[position - 1]?.event;
+      if (atMs <= fromMs) return false;
+      return event.type === 'run.began' ? !isHandover(previous) : kind === 'pause' && previous?.type === 'run.paused';
+    });
     return [{ kind, fromMs, untilMs: Math.min(withdrawn?.atMs ?? Infinity, ended?.atMs ?? Infinity) }];
   });
+}
+
+function isHandover(event: RunEvent | undefined): boolean {
+  return event?.type === 'run.abandoned' && event.handedOver !== undefined;
 }
 
 /** A run that is cancelled during its last disruption may finish, because nothing is left to cancel. */
