@@ -75,6 +75,7 @@ export class SimGuests {
         if (task.status !== undefined) return resolve(task.status);
         // A guest whose disk is unavailable fails to start. That pve-guests does not retry is an assumption.
         const lacksDisk = guest.disks.some(({ key, storage }) => !key.startsWith('unused') && !canActivateStorage(world, storage, node));
+        const isBroken = guest.isStartBrokenOn?.(node) === true || guest.failsToStartOn === node.name;
         // On a node that is shutting down, systemd refuses to start a VM's scope or a container's service.
         const refused =
           !node.alive ||
@@ -83,8 +84,8 @@ export class SimGuests {
           guest.node !== node.name ||
           lacksDisk ||
           guest.failsToStart ||
-          guest.isStartBrokenOn?.(node) === true ||
-          guest.failsToStartOn === node.name;
+          isBroken;
+        if (isBroken && node.alive) world.log.record({ type: 'guest.refused', vmid: guest.vmid, title: guest.title, node: node.name });
         const startError = refused ? 'start failed' : findGuestStartError(world, guest, node);
         if (startError === undefined && !guest.up) this.run(guest, 'started');
         world.tasks.end(task, startError ?? 'OK');

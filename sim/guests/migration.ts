@@ -124,6 +124,7 @@ export class SimMigration {
     const { guest, to } = this.#move;
     const refused = findMigrationRefusal(this.#world, this.#move);
     if (refused !== undefined) {
+      if (refused.why === guest.refusal) this.#recordRefusal();
       for (const line of refused.lines) this.#log(line);
       this.#fail('migration aborted', `ERROR: migration aborted (duration 00:00:00): ${refused.why}`, false);
       return;
@@ -156,7 +157,10 @@ export class SimMigration {
     }
     this.#log(`starting VM ${guest.vmid} on remote node '${to.name}'`);
     this.#after(latencies.migrationStartMs, () => {
-      const startError = findGuestStartError(this.#world, guest, to);
+      // A live migration starts a new QEMU on its target.
+      const isBroken = guest.failsToStartOn === to.name;
+      if (isBroken) this.#recordRefusal();
+      const startError = isBroken ? 'start failed: QEMU exited with code 1' : findGuestStartError(this.#world, guest, to);
       const { tasks } = this.#world;
       if (to.alive) tasks.end(tasks.start(to, 'qmstart', `${guest.vmid}`), startError ?? 'OK');
       if (startError !== undefined) {
@@ -286,6 +290,11 @@ export class SimMigration {
     this.#world.tasks.end(this.task, result.ok ? 'OK' : result.error);
     if (!result.ok) this.#world.log.record({ type: 'migration.failed', vmid: guest.vmid, title: guest.title, why: result.error });
     this.#settle(result);
+  }
+
+  #recordRefusal(): void {
+    const { guest, to } = this.#move;
+    this.#world.log.record({ type: 'guest.refused', vmid: guest.vmid, title: guest.title, node: to.name });
   }
 
   #logHalfway(): void {

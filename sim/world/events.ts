@@ -62,6 +62,8 @@ export type WorldEvent =
       readonly to: string;
       readonly copiedDisks?: readonly string[];
     }
+  /** A fault has kept the guest from starting on the node, or from migrating to it. */
+  | { readonly type: 'guest.refused'; readonly vmid: number; readonly title: string; readonly node: string }
   | { readonly type: 'migration.half'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
   | { readonly type: 'migration.failed'; readonly vmid: number; readonly title: string; readonly why: string }
   | {
@@ -277,6 +279,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.title, text: `is now on ${event.node}, stopped`, isPrinted: true };
     case 'migration.started':
       return { subject: event.title, text: `starts moving to ${event.to}`, isPrinted: false };
+    case 'guest.refused':
+      return { subject: event.title, text: `does not get onto ${event.node}`, isPrinted: false };
     case 'migration.half':
       return { subject: event.title, text: 'half migrated', isPrinted: false };
     case 'migration.failed':
