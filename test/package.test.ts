@@ -91,7 +91,7 @@ test('a paused or blocked run shows as failed and is not restarted', () => {
 test('resumes the run of a service that was killed or hung, but not of one that exited or is being stopped', () => {
   const unit = directives('proxroll.service');
   const [, script = ''] = /^ExecStopPost=\/bin\/sh -c '(.*)'$/m.exec(unit.join('\n')) ?? [];
-  const echoing = `systemctl() { echo "$JOB"; }; ${script.replace('exec ', 'echo ').replace('/usr/bin/', 'echo ')}`;
+  const echoing = `systemctl() { echo "$JOB"; }; ${script.replace('exec systemctl', 'echo systemctl').replaceAll('/usr/bin/', 'echo ')}`;
   const after = (EXIT_CODE: string, EXIT_STATUS: string, JOB = '') =>
     execFileSync('/bin/sh', ['-c', echoing], { env: { EXIT_CODE, EXIT_STATUS, JOB, PROXROLL_ARGS: '-c /etc/a.yaml' }, encoding: 'utf8' });
   // The resume unit checks whether there is a run to resume.
@@ -100,7 +100,8 @@ test('resumes the run of a service that was killed or hung, but not of one that 
   assert.equal(after('dumped', 'ABRT'), `proxroll run --killed-by ABRT -c /etc/a.yaml\n${resume}`);
   assert.equal(after('killed', 'HUP'), `proxroll run --killed-by HUP -c /etc/a.yaml\n${resume}`);
   assert.deepEqual([after('exited', '0'), after('exited', '4'), after('killed', 'TERM'), after('', '')], ['', '', '', '']);
-  assert.equal(after('killed', 'KILL', '4711'), '');
+  assert.equal(after('killed', 'KILL', '47 proxroll.service start running'), `proxroll run --killed-by KILL -c /etc/a.yaml\n${resume}`);
+  assert.equal(after('killed', 'KILL', '47 proxroll.service stop running'), 'proxroll run --killed-by stop -c /etc/a.yaml\n');
   assert.ok(directives('proxroll-resume.service').includes('ConditionPathExists=/var/lib/proxroll/unfinished'));
   for (const line of [/^WatchdogSec=\d+min$/, /^NotifyAccess=all$/]) assert.ok(unit.some((one) => line.test(one)));
 });

@@ -44,32 +44,35 @@ export async function proveKilledService(plan: FaultProofOptions): Promise<reado
 
 async function verifyStopPauses(fixture: ClusterFixture): Promise<Verdict> {
   await runOnOwnNode(fixture, 'systemctl stop proxroll.service');
-  const problems = await findRestart(fixture);
-  const { phase, paused } = await readProxrollStatus(fixture.cluster);
-  return createVerdict('systemctl stop left the run paused', [...problems, ...(paused?.code === 'asked' ? [] : [`it is ${phase}`])]);
+  return createVerdict('systemctl stop left the run paused', await listSignsOfNoPause(fixture));
 }
 
-/** An impatient administrator kills a service that is slow to stop. The frozen shutdown is simulated by a stop command that sleeps. */
+/** An impatient administrator kills a service that is slow to stop. A stop command that sleeps makes it slow. */
 async function verifyKillDuringStop(fixture: ClusterFixture): Promise<Verdict> {
   const folder = '/run/systemd/system/proxroll.service.d';
   await runOnOwnNode(fixture, `mkdir -p ${folder}; printf '[Service]\nExecStop=sleep 2\n' >${folder}/slow.conf; systemctl daemon-reload`);
-  const before = (await readLatestJournalEntries(fixture.carrier)).length;
-  await startService(fixture.cluster);
-  await waitForJournalEvent(fixture.carrier, 'the resumption', 120_000, ({ type }) => type === 'run.resumed', before);
+  await resumeRun(fixture);
   await runOnOwnNode(fixture, `pid=$(${readMainPidScript}); systemctl stop --no-block proxroll.service; kill -9 "$pid"`);
-  const problems = await findRestart(fixture);
+  const problems = await listSignsOfNoPause(fixture);
   await runOnOwnNode(fixture, `rm -r ${folder}; systemctl daemon-reload`);
-  return createVerdict('a kill during systemctl stop did not restart the service', problems);
+  return createVerdict('a kill during systemctl stop left the run paused', problems);
 }
 
-async function findRestart(fixture: ClusterFixture): Promise<readonly string[]> {
-  await delay(10_000);
+async function resumeRun({ cluster, carrier }: ClusterFixture): Promise<void> {
+  const before = (await readLatestJournalEntries(carrier)).length;
+  await startService(cluster);
+  await waitForJournalEvent(carrier, 'the resumption', 120_000, ({ type }) => type === 'run.resumed', before);
+}
+
+async function listSignsOfNoPause(fixture: ClusterFixture): Promise<readonly string[]> {
+  await delay(15_000);
   const state = (await runOnOwnNode(fixture, 'systemctl show --property=ActiveState --value proxroll.service')).trim();
-  return ['inactive', 'failed'].includes(state) ? [] : [`the service is ${state}`];
+  const { phase, paused } = await readProxrollStatus(fixture.cluster);
+  return ['inactive', 'failed'].includes(state) && paused?.code === 'asked' ? [] : [`the service is ${state}, and the run is ${phase}`];
 }
 
 async function verifyLimit(fixture: ClusterFixture, { arrived }: NotificationReceivers): Promise<readonly Verdict[]> {
-  await startService(fixture.cluster);
+  await resumeRun(fixture);
   for (let kills = 0; kills < 4; kills++) await killMainProcess(fixture);
   await waitForServiceEnd(fixture.cluster);
   await runAsOperator(fixture.cluster, 'proxroll status');

@@ -80,3 +80,13 @@ test('counts a kill although the configuration is invalid', async () => {
   for (let kills = 1; kills < 4; kills++) await program.calls(['run', '--killed-by', 'KILL']);
   assert.equal(program.disk.files.has('unfinished'), false);
 });
+
+test('leaves a run paused if its service was killed during systemctl stop', async () => {
+  const { program } = await createProgram();
+  await killAt(program, 'plan.made');
+  await program.calls(['run', '--killed-by', 'stop']);
+  assert.equal(program.disk.files.has('unfinished'), false);
+  program.startedByTimer = true;
+  assert.equal(await program.runs(), 4);
+  assert.equal(program.world.node('pve2').apt.pending.length, 1);
+});

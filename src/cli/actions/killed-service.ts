@@ -6,7 +6,7 @@ import type { Ports } from '../../ports/ports.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 
 export async function reportKilledService(
-  ports: Pick<Ports, 'store' | 'clock'>,
+  ports: Pick<Ports, 'store' | 'clock' | 'shell'>,
   signal: string,
   onEvent: RunEventListener,
   { listener, warn }: Pick<CliActionDependencies, 'listener' | 'warn'>,
@@ -15,7 +15,7 @@ export async function reportKilledService(
     onEvent(entry, state);
     listener.onEvent(entry, state);
   });
-  if (outcome.kind === 'resumes') return;
+  if (outcome.kind === 'nothing-to-report') return;
   if (outcome.kind === 'paused') listener.onEnd(outcome);
   else {
     await deleteUnusedRunRequest(ports.store, warn);
