@@ -75,7 +75,9 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
   const away = new Set<string>();
   for (const { event, index } of facts) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node, index)) {
-      if (away.size > 0) return `${event.node} was rebooted while ${[...away].join(', ')} was down`;
+      // A rollback may reboot a node that has come up outside the cluster. `checkNodesRebootedOnce` judges second reboots.
+      const others = [...away].filter((node) => node !== event.node);
+      if (others.length > 0) return `${event.node} was rebooted while ${others.join(', ')} was down`;
       away.add(event.node);
     }
     // A standalone node has no cluster to rejoin.

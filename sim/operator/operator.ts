@@ -1,11 +1,13 @@
 /** A simulated operator, who reads why a run has stopped, follows the printed advice and continues the run. */
 import { injectFault, type FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
+import { restoreKernelDamage } from '../faults/regression.ts';
 import type { OperatorDecision } from '../scenario/runner-types.ts';
 import type { AdviceAction, Situation } from './action.ts';
 import type { PrintedProblem } from './advice.ts';
 import { interpretAdvice, type InterpretedOption } from './interpret.ts';
 import { editConfigDuringPause, type PauseEdit } from './pause-edits.ts';
+import { findRollback, RollbackTracker, type RollbackDecision } from './rollbacks.ts';
 import { applySettingEdit, type RawConfig } from './settings.ts';
 import { listRepairs } from './symptoms.ts';
 
@@ -17,6 +19,8 @@ export interface OperatorHabits {
   readonly acceptsPlans?: boolean;
   /** Answers a closed maintenance window with `resume --now`. */
   readonly resumesNow?: boolean;
+  /** Takes the rollback that a pause offers. Without this habit, the operator takes it only if no repair of that node lasts. */
+  readonly takesRollbacks?: boolean;
   /** Edits the configuration during the first pause. */
   readonly edits?: PauseEdit;
 }
@@ -40,6 +44,7 @@ export interface AdviceAttempt {
 
 export class SimOperator {
   readonly attempts: AdviceAttempt[] = [];
+  readonly rollbacks = new RollbackTracker();
   readonly #options: OperatorOptions;
   /** The configuration with all edits so far. */
   #config: RawConfig;
@@ -59,6 +64,34 @@ export class SimOperator {
       this.#pendingEdit = undefined;
       injectFault(context, operatorFaults.acts({ kind: 'edits-config', config: this.#config }));
     }
+    for (const problem of problems) this.rollbacks.onProblem(problem, context.world);
+    const refused = problems.some(({ kind }) => kind === 'blocker') ? this.rollbacks.requested : undefined;
+    const offered = refused === undefined ? this.#takeOfferedRollback(context, problems) : undefined;
+    const decision = offered ?? (await this.#followAll(context, problems));
+    // The operator repeats a refused rollback, unless proxroll has found nothing to go back to and offers no way to change that.
+    const isRepeated = refused !== undefined && !isRollback(decision) && problems.every(({ code }) => code !== 'rollback');
+    this.rollbacks.requested = isRepeated
+      ? refused
+      : isRollback(decision)
+        ? { decision, isAdvised: refused?.isAdvised ?? true }
+        : undefined;
+    return isRepeated && decision === 'resume' ? refused.decision : decision;
+  }
+
+  /** An operator who rolls back does nothing else that the problem advises. */
+  #takeOfferedRollback(context: FaultContext, problems: readonly PrintedProblem[]): RollbackDecision | undefined {
+    for (const problem of problems.filter(({ code }) => code !== 'rollback'))
+      for (const option of interpretAdvice({ context, problem, config: this.#config }).flat()) {
+        const rollback = findRollback(option);
+        if (rollback === undefined) continue;
+        if (this.#options.takesRollbacks !== true && context.world.node(rollback.node).kernelDamage.length === 0) continue;
+        this.attempts.push({ problem, atMs: context.world.timers.now(), followed: [option.text], failures: [] });
+        return rollback;
+      }
+    return undefined;
+  }
+
+  async #followAll(context: FaultContext, problems: readonly PrintedProblem[]): Promise<OperatorDecision> {
     const decisions: OperatorDecision[] = [];
     // A fault may start the service meanwhile. The operator then only completes what they have begun.
     for (const problem of problems)
@@ -87,7 +120,8 @@ export class SimOperator {
         else failures.push(...(await this.#perform(action, context)));
       }
     }
-    return decisions;
+    restoreKernelDamage(context.world);
+    return failures.length > 0 && problem.code === 'rollback' ? decisions.filter((decision) => !isRollback(decision)) : decisions;
   }
 
   async #perform(action: Exclude<AdviceAction, { kind: 'continue' }>, context: FaultContext): Promise<readonly string[]> {
@@ -110,9 +144,11 @@ export class SimOperator {
   #rank({ actions = [] }: InterpretedOption, problem: PrintedProblem): Rank {
     const { startsOver = false, acceptsPlans = false, resumesNow = false, takesFirstAdvice = false } = this.#options;
     const decision = actions.flatMap((action) => (action.kind === 'continue' ? [action.decision] : []))[0];
-    // The operator declines a rollback at a pause, because it does not finish the run, and does not retry a refused rollback.
-    if (typeof decision === 'object' && decision.kind === 'rolls-back')
-      return problem.kind === 'pause' || problem.code === 'rollback' ? 'declined' : 'last-resort';
+    // A rollback does not finish the run. An operator who has asked for one unadvised does not insist if there is nothing to go back to.
+    if (isRollback(decision))
+      return problem.kind === 'pause' || (problem.code === 'rollback' && this.rollbacks.requested?.isAdvised !== true)
+        ? 'declined'
+        : 'last-resort';
     // A trial boot that cannot be set up leaves no way forward but `new_kernel: boot`.
     if (!takesFirstAdvice && problem.code !== 'trial.failed' && actions.some(relaxesSafety)) return 'declined';
     if (takesFirstAdvice || decision === undefined || decision === 'resume') return 'ordinary';
@@ -130,6 +166,10 @@ const editableSettingPattern =
 
 function relaxesSafety(action: AdviceAction): boolean {
   return action.kind === 'set' && !editableSettingPattern.test(action.path.join('.'));
+}
+
+function isRollback(decision: OperatorDecision | undefined): decision is RollbackDecision {
+  return typeof decision === 'object' && decision.kind === 'rolls-back';
 }
 
 type Rank = 'preferred' | 'ordinary' | 'last-resort' | 'declined';

@@ -1,11 +1,12 @@
 /** What the operator does about advice in words. The first row that matches an instruction applies. */
+import { bootFaults } from '../faults/boots.ts';
 import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
 import { guestFaults } from '../faults/guest.ts';
 import { nodeFaults } from '../faults/node.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import { listServedStorageIds, repairRestartDamage } from '../faults/restart-damage.ts';
 import type { SimGuest } from '../guests/guest.ts';
-import type { SimNode } from '../hosts/node.ts';
+import { compareKernelsNaturally, type SimNode } from '../hosts/node.ts';
 import { act, joinActions, listNamedGuests, listNamedNodes, repair } from './action.ts';
 import type { AdviceAction, AdviceActions, Situation } from './action.ts';
 import { runProgram } from './commands.ts';
@@ -36,6 +37,9 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   ],
   [/bring (?:the missing|all) nodes/, ({ context }) => switchOn(context.world.nodes, context)],
   [/reboot it manually into (\S+)|^select (\S+) in the boot menu/, bootKernel],
+  [/select the previous one at its console/, bootPreviousKernel],
+  [/^reboot \S+ \(this stops its guests\)/, rebootByHand],
+  [/^shut each one down from inside/, shutDownFromInside],
   [/^reboot (\S+)$/, ({ nodes, context }) => nodes.map((node) => act(() => context.world.boot.cutPower(node, 'power', true)))],
   [/^stop it$/, ({ problem, context }) => stopGuests(problem.headline.match(/(?:vm|ct) \d+[^;]* keeps /g)?.join() ?? '', context)],
   [
@@ -61,7 +65,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   // These only ask the operator to read something or to wait, or they state a fact.
   [/^(?:check|review|see|find out|investigate|wait|no action|if they are harmless|to see) |^wait:|^on \S+, check/, () => []],
   [
-    /^(?:\S+ status (?:shows|lists)|the full log|proxroll\.timer will|a resumed run|any guests that|a guest keeps|after a power cycle|start a new run|it may )/,
+    /^(?:\S+ status (?:shows|lists)|the full log|proxroll\.timer will|a resumed run|any guests that|a guest keeps|a guest without onboot|after a power cycle|start a new run|it may )/,
     () => [],
   ],
 ];
@@ -129,6 +133,35 @@ function bootKernel({ name: kernel, nodes: [node], context: { world } }: Instruc
       world.nodeCameUp(node.name);
     }),
   ];
+}
+
+function bootPreviousKernel({ nodes: [node], context }: Instruction): AdviceActions {
+  if (node === undefined) return undefined;
+  return [waitForBoot(() => selectPreviousKernelAtConsole(node, context), context), ...switchOn([node], context)];
+}
+
+/** Resets the node and selects the kernel before its newest one in the boot menu. A node that already runs an older one is left alone. */
+export function selectPreviousKernelAtConsole(node: SimNode, { world }: FaultContext): void {
+  const [newest, previous] = [...node.kernels].sort((a, b) => compareKernelsNaturally(b, a));
+  if (previous === undefined || (node.power !== 'off' && node.runningKernel !== newest)) return;
+  world.boot.cutPower(node, 'power', false);
+  node.nextBoot = { ...node.nextBoot, oldKernel: false, fromMenu: previous };
+  world.nodeCameUp(node.name);
+}
+
+function rebootByHand({ nodes, context }: Instruction): AdviceActions {
+  return nodes.map(({ name }) => waitForBoot(() => injectFault(context, bootFaults.isRebooted(name)), context));
+}
+
+const bootWaitMs = 240_000;
+
+/** The operator watches the node come back before typing the next command. */
+function waitForBoot(boot: () => void, { world }: FaultContext): AdviceAction {
+  const run = (): Promise<undefined> => {
+    boot();
+    return new Promise((resolve) => void world.timers.after(bootWaitMs, () => resolve(undefined)));
+  };
+  return { kind: 'act', run };
 }
 
 function stopGuests(text: string, context: FaultContext): AdviceActions {

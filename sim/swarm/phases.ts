@@ -66,15 +66,23 @@ export function buildSwarmPhases(
     onRunEvent: (event, context) => {
       onEventFault(event, context);
       habit.onRunEvent(event, context);
+      operator.rollbacks.onRunEvent(event, context.world);
     },
     resumePolicy: {
       afterMs: checkIntervalMs,
       times: maxChecks,
       isExpected: (ending) => ending.kind === 'paused' && ending.code === 'first-node.done',
       gracePeriodMs: chaosPhaseMs,
-      repair: async (context, ending, problems) => habit.decide(await operator.respond(context, problems), ending),
+      repair: async (context, ending, problems) => {
+        const usual = await operator.respond(context, problems);
+        const decision = habit.decide(usual, ending);
+        if (decision !== usual && typeof decision === 'object' && decision.kind === 'rolls-back')
+          operator.rollbacks.requested = { decision, isAdvised: false };
+        return decision;
+      },
       judge: (world, last) => [
         ...listRecurringPauses(operator.attempts, last, healedAtMs, world),
+        ...operator.rollbacks.listProblems(last),
         ...listSelfMadeObstacles(operator.attempts, world),
       ],
       getWindowWaitMs,

@@ -66,6 +66,7 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
     // An edit often changes the plan, so an operator who edits accepts more often.
     ...(random.stream('swarm acceptance').chance(edits === undefined ? 0.15 : 0.6) ? { acceptsPlans: true } : {}),
     ...(random.stream('swarm resumes now').chance(0.1) ? { resumesNow: true } : {}),
+    ...(random.stream('swarm takes rollbacks').chance(0.3) ? { takesRollbacks: true } : {}),
     ...(regret.chance(0.1) ? { rollsBack: regret.pick(['kernel', 'kernel', 'package'] as const) } : {}),
     ...omitUndefined({ edits }),
   };
@@ -98,6 +99,7 @@ export const faultSwarmSchema = z
     'starts-over': z.boolean().optional(),
     'accepts-plans': z.boolean().optional(),
     'resumes-now': z.boolean().optional(),
+    'takes-rollbacks': z.boolean().optional(),
     edits: z.enum(pauseEdits).optional(),
     'rolls-back': z.enum(['kernel', 'package']).optional(),
   })
@@ -108,6 +110,7 @@ export const faultSwarmSchema = z
     ...omitUndefined({
       snapshotsFail: fields['snapshots-fail'],
       rollsBack: fields['rolls-back'],
+      takesRollbacks: fields['takes-rollbacks'],
       restartsDamage: fields['restarts-damage'],
     }),
     ...omitUndefined({ absenceMs: fields.absence, after: fields.after, timer: fields.timer, startsOver: fields['starts-over'] }),
@@ -121,6 +124,7 @@ export function serializeFaultSwarm(swarm: FaultSwarm): z.input<typeof faultSwar
     every: `${everyMs}ms`,
     'calls-fail': callChance,
     ...omitUndefined({ 'snapshots-fail': swarm.snapshotsFail, 'rolls-back': swarm.rollsBack, 'restarts-damage': swarm.restartsDamage }),
+    ...omitUndefined({ 'takes-rollbacks': swarm.takesRollbacks }),
     ...(absenceMs === undefined ? {} : { absence: `${absenceMs}ms` }),
     ...omitUndefined({ after, timer, 'starts-over': startsOver, 'accepts-plans': acceptsPlans, 'resumes-now': resumesNow, edits }),
   };
