@@ -5,6 +5,7 @@ import type { Journal } from '../journal/journal.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import { readCancelRequest } from './control-requests.ts';
 import { completeCancellationAdvice, type RunExecutionResult } from './execute-run.ts';
+import { withOwnKernelAdvice } from './own-kernel-advice.ts';
 import { withUndrainAdvice } from './undrain-request.ts';
 
 /** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
@@ -18,7 +19,9 @@ export async function pauseWithoutClusterLock(
   await journal.record({
     type: 'run.paused',
     code,
-    ...(isCancelling ? { ...reason, advice: cancelAdvice } : withUndrainAdvice(reason, journal.state)),
+    ...(isCancelling
+      ? { ...reason, advice: cancelAdvice }
+      : withUndrainAdvice(code === 'asked' ? reason : withOwnKernelAdvice(reason, journal.state), journal.state)),
   });
   if (!isCancelling) await removeResumeMarker(store);
   return { kind: 'paused', state: journal.state };

@@ -116,7 +116,7 @@ test('prints the plan of a dry run as text or as JSON', async () => {
 
 for (const [title, pve2, check] of [
   ['there is no earlier kernel', { kernels: [] }, 'rollback'],
-  ['a check blocks it', { zfs: 'degraded' }, 'zfs'],
+  ['a check blocks it', { 'file-systems': { '/': { total: '40GiB', free: '1MiB' } } }, 'root-space'],
 ] as const)
   test(`exits with 3 if ${title}`, async () => {
     const { call, requests } = await create(pve2);

@@ -17,6 +17,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { addStoredBackupsToClusterState } from './backup-listings.ts';
 import { addBackupServerTasksToGuests } from './backup-servers.ts';
 import { completeCephFacts } from './ceph.ts';
+import { addStatusOfIsolatedGuests } from './isolated-guests.ts';
 import { collectNodeFacts } from './observe-host.ts';
 import { locateNameServers } from './name-servers.ts';
 import { locatePathMounts } from './path-mounts.ts';
@@ -117,7 +118,8 @@ export async function discoverCluster(
     ...(await kernelWaits.summarize()),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const withFixes = previous === undefined ? await readUnusedNodeFixes(state, runtime.ports) : keepUnusedNodeFixes(state, previous);
+  const live = await addStatusOfIsolatedGuests(state, runtime);
+  const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(withFixes, runtime, previous), runtime);
 }
 

@@ -1,6 +1,7 @@
 /** Decides whether a node is drained before its upgrade, and explains a drain without a reboot. */
 import type { Config } from '../../../config/schema.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
+import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { listDisruptivePackages } from './reboot-reasons.ts';
@@ -9,6 +10,7 @@ import { isHaInUse } from '../discovery/node-selectors.ts';
 type DrainSetting = Config['drain'];
 
 export function needsDrainBeforeUpgrade(set: PackageSet, reboots: boolean, cluster: ClusterState, config: Config): boolean {
+  if (config.rollback !== undefined && isRepairedOutsideCluster(cluster, config.rollback.node, config.rollback)) return false;
   if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set);
   if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set)) return false;
   if (config.drain === 'always') return true;

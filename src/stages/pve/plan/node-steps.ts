@@ -1,5 +1,6 @@
 /** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
 import type { Config } from '../../../config/schema.ts';
+import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
@@ -77,7 +78,7 @@ export function planStepsAfterUpgrade(
   const steps: Step[] = [];
   if (reboots) {
     const why = rebootReasons.join('; ');
-    if (emptied !== 'yes') steps.push(...planDrainSteps(name, cluster, why));
+    if (emptied !== 'yes' && !isRepairedOutsideCluster(cluster, name, config.rollback)) steps.push(...planDrainSteps(name, cluster, why));
     if (listNodeOsds(cluster, name).length > 0)
       steps.push({
         id: buildNodeStepId(name, 'protect'),
@@ -237,7 +238,8 @@ export function planStepsToRepeatOnResume(
     wasPutInMaintenance && !isInMaintenance
       ? 'the node was taken out of HA maintenance mode, so guests may move back to it'
       : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
-  const drainSteps = why === undefined ? [] : planDrainSteps(name, cluster, why);
+  const drainSteps =
+    why === undefined || isRepairedOutsideCluster(cluster, name, config.rollback) ? [] : planDrainSteps(name, cluster, why);
   const hasNoout = ceph.known && ceph.value.kind === 'present' && hasNooutOnNode(ceph.value, name);
   return [
     ...drainSteps.filter((step) => step.kind !== 'maintenance-on' || !isInMaintenance),

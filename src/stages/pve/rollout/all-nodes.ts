@@ -7,6 +7,7 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
+import { deferRebootBlockers } from '../checks/rollback-checks.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
@@ -51,7 +52,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   return waitForChecksToPass(
     context,
     node,
-    (seen) => runPreflightChecks(seen, config, { when: 'start', run, only, refreshed: true }),
+    (seen) => deferRebootBlockers(runPreflightChecks(seen, config, { when: 'start', run, only, refreshed: true }), seen, config),
     0,
     longTimeoutMs,
   );

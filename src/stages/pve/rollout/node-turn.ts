@@ -6,7 +6,6 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { type NodeHealthBaseline, type Step, buildNodeStepId } from '../../../model/plan/step.ts';
-import { isDisruptiveStep } from '../../../model/plan/step-disruption.ts';
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
@@ -26,6 +25,7 @@ import {
   isRebootBlockedOnlyBySlowWork,
   waitForOtherNodes,
 } from '../steps/wait-for-checks.ts';
+import { isLastBeforeRepair, waitUntilRepairMayContinue } from './repair-turn.ts';
 import { listUnusedFixNotes } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
@@ -89,9 +89,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     // Guests may have been started on the node while we waited.
     if (begins && (await waitIfVotesAreMissing(node, context))) await drainAgain();
     await executeStep(step, context, step.kind === 'upgrade' ? ensureStillDrained : undefined);
-    // Writing the boot entries takes long enough for another node to leave the cluster before the drain.
-    if (step.kind === 'pin-kernel' && isUntouched({ ...wave, steps: wave.steps.filter(isDisruptiveStep) }, context))
-      await waitIfVotesAreMissing(node, context);
+    if (isLastBeforeRepair(step, wave, context)) await waitUntilRepairMayContinue(node, context);
   }
   const earlier = findWave(context, `after:${node}`);
   const after = earlier ?? (await planRebootWave(node, before, context));
@@ -237,7 +235,9 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const nodePlan = addCanariesToTurn(planned.nodePlan, cluster, context);
   await admitNodePlan(nodePlan, cluster, context);
   const osds = listNodeOsds(cluster, node);
-  if (nodePlan.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
+  // A kernel rollback asks Ceph after its pin.
+  if (nodePlan.rebootReasons.length > 0 && osds.length > 0 && config.rollback?.kind !== 'kernel')
+    await assertOsdsSafeToStop(node, osds, context);
   const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
   const restartedVmids = context.state().returned.map(({ change }) => change.vmid);
   const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);

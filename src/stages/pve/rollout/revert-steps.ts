@@ -155,7 +155,8 @@ function isBalancer({ kind }: TemporaryChange): boolean {
   return kind === 'proxlb' || kind === 'rebalance';
 }
 
-const mutatingNodeStepKinds: readonly StepKind[] = ['upgrade', 'protect', 'reboot'];
+/** A rollback begins with `reject`. From then on, no guest may return to its node before that is verified. */
+const mutatingNodeStepKinds: readonly StepKind[] = ['reject', 'upgrade', 'protect', 'reboot'];
 const mutatingStageStepPattern = /(^|-)(upgrade|restart)$|^(update-app|settings)$/;
 const rollbackStepKinds: readonly string[] = ['shut-down', 'roll-back', 'start'];
 

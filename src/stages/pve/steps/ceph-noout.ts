@@ -133,7 +133,9 @@ export async function assertOsdsSafeToStop(
   });
   const poll = async (): Promise<PollResult<void>> => {
     try {
-      const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(osds));
+      const stopping = context.runtime.config.rollback === undefined ? osds : await filterRunningOsds(osds, context);
+      if (stopping.length === 0 && osds.length > 0) return { value: undefined };
+      const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(stopping));
       return safety.safe ? { value: undefined } : waitFor(buildUnsafeOsdsPause(code, node, safety.why));
     } catch (error) {
       if (!isTransientError(error)) throw error;
@@ -141,6 +143,12 @@ export async function assertOsdsSafeToStop(
     }
   };
   await waitUntil({ purpose: 'precondition', timeoutMs: okToStopTimeoutMs, pollMs: okToStopPollIntervalMs, poll }, context);
+}
+
+/** A rollback may reboot a node whose OSDs are down already, even while Ceph could not spare them. */
+async function filterRunningOsds(osds: readonly number[], context: RunContext): Promise<readonly number[]> {
+  const { osdStates } = await runQuery(getLocalShell(context), osdMapQuery);
+  return osds.filter((osd) => !osdStates.some(({ id, isUp }) => id === osd && !isUp));
 }
 
 function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): PauseError {

@@ -18,6 +18,7 @@ import { runningProgramsQuery } from '../clients/boot/soft-reboot.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
 import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
+import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { blameStoppedGuests, mayVotesDependOnUnseenGuest } from '../../../gates/routers.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { formatList } from '../../../model/text/format.ts';
@@ -343,7 +344,9 @@ async function assertSafeToReboot(node: string, context: RunContext): Promise<Cl
   const runsCeph = findPresentCeph(context.getClusterState())?.daemons?.some(({ host }) => host === node) === true;
   const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, runsCeph ? 0 : freshClusterStateMaxAgeMs);
   const { uptimeS, services } = getHostFacts(cluster, node);
-  if (uptimeS.known && services.known && isAutostartingGuests(uptimeS.value, services.value)) {
+  // Outside the cluster, pve-guests waits for quorum and starts nothing.
+  const mayStartGuests = !isRepairedOutsideCluster(cluster, node, context.runtime.config.rollback);
+  if (mayStartGuests && uptimeS.known && services.known && isAutostartingGuests(uptimeS.value, services.value)) {
     await waitUntilGuestsAutostarted(node, context);
     await context.refreshClusterState();
     return assertSafeToReboot(node, context);

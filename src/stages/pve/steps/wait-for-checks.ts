@@ -10,6 +10,7 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { hideFollowOnFindings } from '../checks/follow-on-findings.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
+import { deferRebootBlockers } from '../checks/rollback-checks.ts';
 import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
 import { readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
@@ -209,7 +210,15 @@ function buildNodeChecks(
 ): (seen: ClusterState) => readonly Finding[] {
   const { run, temporaryChanges, protectedGuests } = context.state();
   const scope = { when: 'before-node', node, run, temporaryChanges, protectedGuests, ...options } as const;
-  return (seen) => runPreflightChecks(seen, context.runtime.config, scope);
+  const { config } = context.runtime;
+  if (isKernelRollbackPrepared(context)) return (seen) => runPreflightChecks(seen, config, scope);
+  return (seen) => deferRebootBlockers(runPreflightChecks(seen, config, scope), seen, config);
+}
+
+/** Returns whether the run has rejected the bad kernel and, unless an administrator had done so, pinned the previous one. */
+function isKernelRollbackPrepared(context: RunContext): boolean {
+  const steps = [...context.state().steps.values()].filter(({ step }) => step.kind === 'reject' || step.kind === 'pin-kernel');
+  return steps.length > 0 && steps.every(({ status }) => status === 'done');
 }
 
 /** Returns whether a quorum vote is missing or the votes are unknown. This takes one local query instead of a full cluster observation. */

@@ -34,8 +34,10 @@ function describePlannedWork(node: NodeFacts, ceph: PresentCephFacts, context: P
   const { name, host } = node;
   const { reboots, restarted } = predictInterruptions(node, context);
   const stopped = reboots ? listDaemonTypes(name, ceph) : restarted;
+  // The rollback of an empty node may be what ends a stall of Ceph, so it does not wait for that to clear.
+  const isEmptyRepair = context.config.rollback !== undefined && listActiveGuests(context.cluster, name).length === 0;
   const work: readonly (readonly [CephWork, boolean])[] = [
-    ['move-guests', reboots || context.willEvacuate(name)],
+    ['move-guests', (reboots || context.willEvacuate(name)) && !isEmptyRepair],
     ['stop-daemons', stopped.length > 0],
     ['stop-osds', stopped.includes('osd')],
     ['reboot', reboots],

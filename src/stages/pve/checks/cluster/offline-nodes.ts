@@ -38,6 +38,13 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
       evidence: `it is drained for manual maintenance, and ${offline.evidence}`,
       advice: `when your work is done, ${start}`,
     };
+  // A node that answers is neither switched off nor gone.
+  if (verdict === 'isolated')
+    return {
+      ...offline,
+      severity: 'blocker',
+      advice: `on ${name}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster`,
+    };
   const remove = `only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
   const advice = `${start}; ${remove}`;
   if (verdict === 'votes-overridden')
