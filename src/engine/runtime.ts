@@ -267,6 +267,8 @@ export interface NodePatchStage {
    * @throws PauseError, ProcessStoppedError or CancelRequestedError.
    */
   execute(context: RunContext, wasPaused: boolean): Promise<void>;
+  /** Waits until the nodes that have just booted have started their guests. */
+  waitForGuestAutostart(context: RunContext): Promise<void>;
   /** Corrects the status of the guests that the run has just started, which the cluster still reports as stopped. */
   withStartedGuests(cluster: ClusterState, context: RunContext): Promise<ClusterState>;
   /** Reads where the guests are at the end of the run. Returns `undefined` if no node was changed. */

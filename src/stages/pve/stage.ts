@@ -21,6 +21,7 @@ import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
 import { listFinalCephProblems } from './steps/late-ceph-failures.ts';
 import { listFinalKernelProblems } from './steps/kernel-errors.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 
 export const pveStage: NodePatchStage = {
@@ -46,6 +47,7 @@ export const pveStage: NodePatchStage = {
   prepare: prepareNodeRollout,
   plan: buildClusterPlan,
   execute: executeNodeRollout,
+  waitForGuestAutostart,
   withStartedGuests,
   readFinalGuestState: verifyGuestsAfterRun,
   listFinalKernelProblems,
