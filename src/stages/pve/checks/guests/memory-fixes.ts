@@ -1,6 +1,7 @@
 /** Suggests how to resolve a shortage of memory. A fix is suggested only if the guests would really fit with it. */
 import type { Config } from '../../../../config/schema.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { suggestReleasingHold } from '../../../../model/cluster/held-nodes.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, withVmMemorySetting, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
 import { mapQueryResult, valueOrDefault } from '../../../../model/query-result.ts';
@@ -27,7 +28,7 @@ export function planCheckedMoves({
 }
 
 /**
- * Suggests memory settings with which the guests would fit on the other nodes. Each setting is tested by planning all migrations again, so
+ * Suggests the release of a hold, and memory settings, with which the guests would fit on the other nodes. Each setting is tested by planning all migrations again, so
  * call this function only after the normal planning has failed.
  */
 export function suggestMemorySettings({ cluster, config, scope }: PreflightContext): readonly SuggestedFix[] {
@@ -36,7 +37,9 @@ export function suggestMemorySettings({ cluster, config, scope }: PreflightConte
   const sizedByUsage = { ...cluster, guests: mapQueryResult(cluster.guests, (guests) => withVmMemorySetting(guests, 'used')) };
   const withoutReserve = { ...config, limits: { ...config.limits, memory_reserve_percent: 0 } };
   const byUsage = 'plan with the memory that VMs actually use (for a single VM, lower its balloon value instead)';
+  const release = suggestReleasingHold(cluster, (released) => fits(released, config));
   return [
+    ...(release === undefined ? [] : [{ how: release }]),
     ...(config.vm_memory !== 'used' && fits(sizedByUsage, config) ? [buildSettingFix(config, byUsage, ['vm_memory'], 'used')] : []),
     ...(config.limits.memory_reserve_percent > 0 && fits(cluster, withoutReserve)
       ? [buildSettingFix(config, 'let the guests use the memory reserve of the nodes', ['limits', 'memory_reserve_percent'], '0')]

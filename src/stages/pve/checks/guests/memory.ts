@@ -1,6 +1,8 @@
 /** Checks that the guests of each node will fit into the memory of the other nodes when that node is drained. */
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
+import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
+import { findReleaseHoldHint } from '../../../../model/cluster/held-nodes.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
@@ -126,9 +128,10 @@ function describeMemoryShortage(
   const largestFirst = [...others].sort((a, b) => getBytes(b) - getBytes(a));
   const capacityTexts = largestFirst
     .slice(0, maxListed)
-    .map(
-      ({ node: name, capacityBytes }) =>
-        `${name} can accept ${capacityBytes.known ? formatBytes(Math.max(0, capacityBytes.value)) : 'an unknown amount'}`,
+    .map(({ node: name, capacityBytes }) =>
+      findReleaseHoldHint(getNodeOrThrow(context.cluster, name)) !== undefined
+        ? `${name} is on hold`
+        : `${name} can accept ${capacityBytes.known ? formatBytes(Math.max(0, capacityBytes.value)) : 'an unknown amount'}`,
     );
   const unplacedGuests = lackingMemory.map(({ guest, bytes }) => `${formatGuestTitle(guest)} (${formatBytes(bytes)})`);
   const smallestShortage = [...first.missing].sort((a, b) => a.bytes - b.bytes)[0];

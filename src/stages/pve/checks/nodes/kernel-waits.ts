@@ -1,5 +1,6 @@
 /** Announces a new kernel series with what it endangers, and says how long the other nodes still wait for the lead node. */
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { findReleaseHoldHint } from '../../../../model/cluster/held-nodes.ts';
 import { describeKernelSeriesChange, listPendingKernels, type LeadNodeTrial } from '../../../../model/cluster/kernel-waits.ts';
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
@@ -84,7 +85,7 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
     subject,
     headline: `${who} with kernel ${formatShortList(kernels)} until the lead node ${subject} has run it for ${pluralize(config.lead_days, 'day')}`,
     evidence: obstacle ?? describeProgress(subject, trial),
-    advice: obstacle === undefined ? '' : `look into that on ${subject}; ${skipAdvice}`,
+    advice: obstacle === undefined ? '' : `${findReleaseHoldHint(lead) ?? `look into that on ${subject}`}; ${skipAdvice}`,
   };
   return isExcluded ? [excluded, progress] : progress;
 };

@@ -157,7 +157,7 @@ testFindings('lead-node', [
   [
     'warns of a hold on the lead node',
     leading(counting, { pve3: { facts: { hold: knownValue({ path: '/srv/hold', text: '' }) } } }),
-    /^warning .*\| pve3 is held by \/srv\/hold,/,
+    /^warning .*\| pve3 is held by \/srv\/hold,.*\| to release the hold: on pve3: rm \/srv\/hold;/,
   ],
   ['warns if nothing boots the new kernel there', leading(passed, {}, { reboot: 'never' }), /^warning .*\| reboot is set to never,/],
   ['accepts reboot: never while the days are counted', leading(counting, {}, { reboot: 'never' }), /^info pve3: /],

@@ -2,6 +2,7 @@
  * Chooses the advice for guests that cannot migrate. Each fix is a policy, a set of manual changes, or both. It is suggested only if the
  * guests could then be placed on other nodes, and it has no change that they do not need.
  */
+import { suggestReleasingHold } from '../../../../../model/cluster/held-nodes.ts';
 import { getGuestPolicy, type GuestPolicy } from '../../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../../model/guests/guest.ts';
 import { maxSuggestedFixes, type SuggestedFix } from '../../../../../model/run/finding.ts';
@@ -43,7 +44,14 @@ export function suggestFixesForUnmovableGuests(guests: readonly GuestFacts[], co
   ];
   const useHostDevices = guests.every(({ config }) => config.known && config.value.pinnedBy.length > 0);
   const stay = useHostDevices || moves.length === 0 ? suggestHoldingBackReboots(guests, context) : [];
-  return [...moves.slice(0, maxSuggestedFixes - stay.length), ...stay];
+  const unchanged = guests.map((guest) => ({ guest, changes: [] }));
+  const release = suggestReleasingHold(
+    context.cluster,
+    (cluster) =>
+      guests.every((guest) => canMigrate({ ...context, cluster, guest })) && canAllBePlaced(unchanged, { ...context, cluster }, context),
+  );
+  const last = [...stay, ...(release === undefined ? [] : [{ how: release }])];
+  return [...moves.slice(0, maxSuggestedFixes - last.length), ...last];
 }
 
 /** @param policy The policy to give all the guests, or `undefined` to keep theirs. */

@@ -1,0 +1,27 @@
+/** Finds out whether a node's hold is what keeps guests from moving. */
+import { knownValue } from '../query-result.ts';
+import type { ClusterState } from './cluster-state.ts';
+import { formatReleaseHoldHint } from './hold.ts';
+import type { NodeFacts } from './node.ts';
+
+/** Returns how to release the node's hold, or `undefined` if it has none. */
+export function findReleaseHoldHint({ name, host }: NodeFacts): string | undefined {
+  return host.answered && host.facts.hold.known && host.facts.hold.value !== 'none'
+    ? formatReleaseHoldHint(name, host.facts.hold.value.path)
+    : undefined;
+}
+
+/**
+ * Returns how to release the first hold without which the problem would be gone.
+ *
+ * @param isSolved - Judges a copy of the cluster in which one node has no hold.
+ */
+export function suggestReleasingHold(cluster: ClusterState, isSolved: (released: ClusterState) => boolean): string | undefined {
+  for (const node of cluster.nodes) {
+    const hint = findReleaseHoldHint(node);
+    if (hint === undefined || !node.host.answered) continue;
+    const released: NodeFacts = { ...node, host: { answered: true, facts: { ...node.host.facts, hold: knownValue('none') } } };
+    if (isSolved({ ...cluster, nodes: cluster.nodes.map((other) => (other === node ? released : other)) })) return hint;
+  }
+  return undefined;
+}

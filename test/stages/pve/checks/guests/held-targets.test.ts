@@ -1,0 +1,20 @@
+/** Whole runs in which the advice depends on a node's hold. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runInlineScenario } from '../../../../engine/harness.ts';
+
+const run = (yaml: string) => runInlineScenario(`intent: Advice must fit the cause\nworld: three-nodes\ndue: [pve2]\n${yaml}`);
+
+for (const [title, world, check, node] of [
+  ['all other nodes are on hold', 'nodes: { pve1: { hold: disk }, pve3: { hold: disk } }', 'guest-moves', 'pve1'],
+  ['only the second held node has room', 'nodes: { pve1: { hold: disk, memory: 8GiB }, pve3: { hold: disk } }', 'guest-moves', 'pve3'],
+  ['the only node with room is on hold', 'nodes: { pve1: { memory: 8GiB }, pve3: { hold: disk } }', 'memory', 'pve3'],
+  ['the HA manager would choose a held node', 'guests: { 102: { ha: {} } }\nnodes: { pve1: { hold: disk } }', 'memory', 'pve1'],
+  ['the held node has no room either', 'nodes: { pve1: { memory: 8GiB }, pve3: { hold: disk, memory: 8GiB } }', 'memory', undefined],
+] as const)
+  test(`a blocker names ${node === undefined ? 'no hold' : `the hold of ${node}`} if ${title}`, async () => {
+    const { history } = await run(`${world}\nexpect: { run: blocked }`);
+    const [line = ''] = history.printed.split('\n').filter((text) => text.includes('blocker: '));
+    assert.ok(line.includes(`[${check}]`), line);
+    assert.equal(/proxroll unhold (\w+)/.exec(line)?.[1], node, line);
+  });
