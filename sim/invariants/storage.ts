@@ -3,7 +3,7 @@ import { findRoute } from '../cluster/routes.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { listShares } from '../hosts/mounts.ts';
 import { getStorageFolder } from '../hosts/paths.ts';
-import { getConfigAt, wasShutDownByOperator, type RunHistory } from './history.ts';
+import { getConfigAt, listPackagesChangedBy, wasShutDownByOperator, type PackageChangedEvent, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import type { WorldEvent } from '../world/events.ts';
@@ -13,8 +13,8 @@ import { readGuestPolicy } from './configuration.ts';
 const raceWindowMs = 15_000;
 
 /**
- * Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. A node that exports a folder is down
- * only for its reboot.
+ * Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. `restartsFileServer` judges the upgrade of a
+ * node.
  */
 function describeMachineOutage(
   event: WorldEvent,
@@ -24,6 +24,27 @@ function describeMachineOutage(
   if (event.type === 'apt.started' && event.what === 'upgrade' && nodes.every(({ name }) => name !== event.node))
     return { machine: event.node, what: 'was upgraded' };
   return event.type === 'machine' && !event.up ? { machine: event.machine, what: 'was restarted' } : undefined;
+}
+
+function restartsFileServer(event: WorldEvent, { nodes }: RunHistory['world']): event is PackageChangedEvent {
+  return (
+    event.type === 'package.changed' && /^(nfs-kernel-server|samba)$/.test(event.name) && nodes.some(({ name }) => name === event.node)
+  );
+}
+
+/**
+ * The manual allows a node's file server to restart under the guests for which the plan says so, unless a cluster has `drain: always`.
+ *
+ * @returns The time from which a guest that starts cannot be in the plan, or `undefined` if all guests may stall.
+ */
+function findUnannouncedPlanMs(node: string, atMs: number, history: RunHistory): number | undefined {
+  if (getConfigAt(history, atMs).drain === 'always' && history.world.nodes.length > 1) return atMs;
+  const plans = history.journal.flatMap(({ event, atMs: madeAtMs }) =>
+    madeAtMs <= atMs && (event.type === 'plan.made' || event.type === 'plan.revised') ? [{ plan: event.plan, madeAtMs }] : [],
+  );
+  const last = plans.at(-1);
+  const note = last?.plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.note ?? '';
+  return note.includes('stall while the upgrade restarts') ? undefined : (last?.madeAtMs ?? atMs);
 }
 
 /** Lists the storages that a guest or a machine outside the cluster serves. */
@@ -78,6 +99,8 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
     const request = findShutdownRequest(server, atMs);
     return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;
   };
+  const isChangedByRun = (change: PackageChangedEvent) =>
+    world.log.commands.some((command) => command.action === 'upgrade' && listPackagesChangedBy(command, facts).includes(change));
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
   for (const { event, atMs, index } of facts) {
     if (event.type === 'node.up') bootedAtMs.set(event.node, atMs);
@@ -89,6 +112,13 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
       const cutOff = findStalled(listStoragesOfMachine(outage.machine, world), outage.machine, atMs);
       if (cutOff.length > 0)
         return `${outage.machine} ${outage.what} while it stored the disks of ${cutOff.map(({ title }) => title).join(', ')}`;
+    }
+    if (restartsFileServer(event, world) && isChangedByRun(event)) {
+      const plannedAtMs = findUnannouncedPlanMs(event.node, atMs, history);
+      const exported = world.storages.all.flatMap(({ id, server }) => (server === world.node(event.node).address ? [id] : []));
+      const cutOff = plannedAtMs === undefined ? [] : findStalled(exported, event.node, plannedAtMs);
+      if (cutOff.length > 0)
+        return `${event.node} restarted ${event.name} under the disks of ${cutOff.map(({ title }) => title).join(', ')}`;
     }
     if (stopsByOperator.has(index)) continue;
     const isStoppedByRun =

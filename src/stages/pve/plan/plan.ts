@@ -25,6 +25,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
 import { describeDrainWithoutReboot, needsDrainBeforeUpgrade } from './drain-reasons.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
+import { describeFileServerRestart } from './file-server-restarts.ts';
 import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
 import { describeUnusedFixes } from './reboot-reasons.ts';
 import { buildNodeHealthBaseline, getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
@@ -172,6 +173,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
         rebootReasons.length === 0 && cephSteps.length === 0 ? describeUnusedFixes(name, facts.unusedFixes)?.why : undefined,
         drained && !reboots && running.length > 0 ? describeDrainWithoutReboot(set, isHaInUse(cluster), config.drain) : undefined,
         describeEarlyShutdown(planned, name, set, cluster, config),
+        describeFileServerRestart(name, steps, set, cluster, config),
         drained || reboots ? describeStaleReplicas(name, cluster, config) : undefined,
         ...skippedCeph,
         ...listPackageNotes(set),
