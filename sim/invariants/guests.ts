@@ -35,8 +35,8 @@ export function checkGuestsKeptRunning(history: RunHistory): string | undefined 
         return undefined;
       if (isAllowedBy(vmid, index, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
       if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;
-      if (vmid in config.guests.canaries && cause === 'restart') return undefined;
-      if (vmid in config.guests.canaries && cause === 'shutdown' && isInCanaryStep(vmid, node, index, journal)) return undefined;
+      if (vmid in config.guests.canaries && (cause === 'restart' || cause === 'shutdown') && isInCanaryStep(vmid, node, index, journal))
+        return undefined;
       const wentBack = isNamed(vmid) && cause === 'rollback';
       if (wentBack && (ignoresShutdown(world.guest(vmid)) || wasRestartedBeforeRollback(vmid, node, facts.slice(0, index), journal)))
         return undefined;

@@ -104,6 +104,24 @@ test("a container that stops after an operator's migration has failed is the ope
   assert.equal(isOperatorsStop([runMovesGuest, fails]), false);
 });
 
+test('invariant 2 lets a canary stop only during its own step', () => {
+  const started = (step: string): Entry => ({ journal: { type: 'step.started', step, why: '', remembered: {} } });
+  const done = (step: string): Entry => ({ journal: { type: 'step.done', step, how: 'ran', tookMs: 0 } });
+  const own = 'pve/pve2/canary-102';
+  for (const cause of ['shutdown', 'restart'] as const) {
+    const judgeStop = (entries: readonly Entry[], canaries: object = { 102: 'db' }) =>
+      judge(2, buildHistory({}, [...entries, stops(102, 'pve2', cause)], { guests: { canaries } }));
+    const violation = `ct 102 stopped on pve2: ${cause}`;
+    assert.equal(judgeStop([started(own)]), undefined);
+    assert.equal(judgeStop([started(own), done(own), ...restarts, started(own)]), undefined);
+    assert.equal(judgeStop([]), violation);
+    assert.equal(judgeStop([started(own), done(own)]), violation);
+    assert.equal(judgeStop([started('pve/pve2/canary-103')]), violation);
+    assert.equal(judgeStop([started('pve/pve3/canary-102')]), violation);
+    assert.equal(judgeStop([started(own)], { 103: 'mail' }), violation);
+  }
+});
+
 test('invariant 7 accepts a change that a cancelled run has left only if that run listed it', () => {
   const judgeLeftover = (outstanding: readonly string[]) => {
     const change: RunEvent = {
