@@ -20,6 +20,7 @@ import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter } from 
 import type { SeedWorld } from './seed-world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
 import { addUpdatesThatMayNeedRestart } from './seed-restarts.ts';
+import { letUpdateCommandsUpgrade } from './seed-update-commands.ts';
 import { addNodeSettings } from './seed-node-settings.ts';
 
 interface Setting {
@@ -213,6 +214,7 @@ const settings: Readonly<Record<string, Setting>> = {
       return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
     },
   },
+  'update commands that upgrade packages': { chance: 0.6, set: letUpdateCommandsUpgrade },
   'a guest that serves storage': { chance: 0.3, set: addStorageServer },
   'guest agents that start late': {
     chance: 0.3,

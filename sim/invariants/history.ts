@@ -171,6 +171,7 @@ export function listPackagesChangedBy({ at, machine }: TimedWorldCommand, facts:
   let faultAtMs: number | undefined;
   for (const { event, atMs } of facts.slice(at)) {
     if ((event.type === 'apt.ended' || event.type === 'node.down') && event.node === machine) break;
+    if (event.type === 'update-command' && event.machine === machine) break;
     // An operator's own upgrade installs its packages at the moment when it is injected.
     if (event.type === 'fault') faultAtMs = atMs;
     if (event.type === 'package.changed' && event.node === machine && atMs !== faultAtMs) changed.push(event);

@@ -11,7 +11,12 @@ export function listRejectionPins(rejections: readonly RejectionSpec[], machine:
   const scope = String(world.guests.all.find(({ inside }) => inside === machine)?.vmid ?? machine.name);
   return rejections
     .filter((rejection) => (rejection.machine ?? scope) === scope)
-    .map(({ package: name, version }) => ({ packages: [name, `src:${name}`], version }));
+    .map(({ package: name, version }) => ({ packages: [name, `src:${name}`], version: toRegularExpressionPin(version) }));
+}
+
+/** In a rejection every star matches anything, which is not so in a pattern of apt. */
+function toRegularExpressionPin(pattern: string): string {
+  return `/^${pattern.replaceAll(/[.+^]/g, '\\$&').replaceAll('*', '.*')}$/`;
 }
 
 /** Lists the pending updates of a machine that no rejection has held back at any time. */

@@ -116,6 +116,13 @@ export type WorldEvent =
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
   /** A datastore or file share starts or stops accepting clients. */
   | { readonly type: 'update-command'; readonly machine: string; readonly job: string; readonly command: string }
+  | {
+      readonly type: 'update-command.upgraded';
+      readonly machine: string;
+      readonly installed: readonly { readonly name: string; readonly to: string }[];
+      /** False if no pin could have bound the command. */
+      readonly readsPins: boolean;
+    }
   | { readonly type: 'door'; readonly machine: string; readonly door: string; readonly open: boolean }
   /** A client's work was interrupted because the machine went down. */
   | { readonly type: 'cut-off'; readonly machine: string; readonly what: string; readonly why: string; readonly beganAtMs?: number }
@@ -330,6 +337,10 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'update-command':
       return { subject: event.machine, text: `runs its update command: ${event.command}`, isPrinted: true };
+    case 'update-command.upgraded': {
+      const installed = event.installed.map(({ name, to }) => `${name} ${to}`).join(', ');
+      return { subject: event.machine, text: `its update command has installed ${installed || 'no package'}`, isPrinted: true };
+    }
     case 'door':
       return { subject: event.machine, text: `${event.door} ${event.open ? 'is open again' : 'is closed'}`, isPrinted: true };
     case 'cut-off':

@@ -286,6 +286,8 @@ export interface UpdateCommandSpec {
   readonly prints?: readonly string[];
   /** Services that fail with the new version of the application. */
   readonly breaks?: readonly string[];
+  /** The command installs all pending packages, as many community scripts do. With `without-pins` it drops its environment first. */
+  readonly upgrades?: 'all' | 'without-pins';
 }
 
 /** A certificate authority whose files belong to one user of the machine. */

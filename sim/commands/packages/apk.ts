@@ -10,6 +10,11 @@ function listUpgrades({ argv, node }: SimProcess): readonly SimPendingPackage[] 
   return node.apt.upgradable.filter((item) => wanted.includes(item) || wanted.some(({ needs }) => needs.includes(item.name)));
 }
 
+/** The default packages of a simulated host have Debian's versions, whose revision apk would write as `-r1`. */
+function toApkVersion(version: string): string {
+  return /^\d[^-]*(?:-r\d+)?$/.test(version) ? version : `${version.replaceAll('-', '.')}-r0`;
+}
+
 export function simulateApk(process: SimProcess): number | Promise<number> {
   const { argv, node, world } = process;
   const ended = (): number => {
@@ -18,6 +23,10 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
     return errors === 0 ? 0 : 1;
   };
   if (argv.includes('update')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? ended() : 143));
+  if (argv.includes('list')) {
+    for (const [name, version] of node.apt.installed) process.out(`${name}-${toApkVersion(version)} x86_64 {${name}} (MIT) [installed]`);
+    return 0;
+  }
   if (!argv.includes('upgrade')) return process.fail(1, `ERROR: '${argv.at(-1) ?? ''}' is not an apk command. See 'apk --help'.`);
   const all = listUpgrades(process).map((pending, index, { length }) => {
     const { name, from, to } = pending;

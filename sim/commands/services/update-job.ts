@@ -2,6 +2,8 @@
 import { startUpdateJobScript, updateJobStateScript } from '../../../src/stages/os-patching/clients/update-job.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import { SimProcess, type SimProgram } from '../../hosts/process.ts';
+import { applyPackageInstall } from '../../packages/apt.ts';
+import { parsePreferences, resolveUpgrade } from '../../packages/resolver.ts';
 
 export const simulatedUpdateJobScripts: ReadonlyMap<string, SimProgram> = new Map([
   [startUpdateJobScript, startUpdateJob],
@@ -16,23 +18,31 @@ function findRunningJob({ processes }: SimNode): string | undefined {
 }
 
 function startUpdateJob({ world, node, argv }: SimProcess): number {
-  const [, , , , job = '', timeoutS = '', , command = ''] = argv;
+  const [, , , , job = '', timeoutS = '', , command = '', aptPreferences = ''] = argv;
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
   world.log.recordCommand({ action: 'update-command', machine: node.name });
   world.log.record({ type: 'update-command', machine: node.name, job, command });
-  void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000);
+  void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000, aptPreferences);
   return 0;
 }
 
 /** If the machine goes down meanwhile, the job leaves no result. */
-async function superviseCommand(process: SimProcess, job: string, timeoutMs: number): Promise<void> {
-  const { node } = process;
-  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [] } = node.updateCommand;
+async function superviseCommand(process: SimProcess, job: string, timeoutMs: number, aptPreferences: string): Promise<void> {
+  const { node, world } = process;
+  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [], upgrades } = node.updateCommand;
   node.files.set(`${job}/log`, prints.map((line) => `${line}\n`).join(''));
   node.processes.add(process);
   const hasEnded = await process.wait(Math.min(forMs, timeoutMs));
   node.processes.delete(process);
   if (!hasEnded) return;
+  if (upgrades !== undefined) {
+    // Only apt reads the pins, and only while the command keeps its environment.
+    const readsPins = upgrades === 'all' && node.system === 'debian';
+    const { packages } = resolveUpgrade(node.apt, readsPins ? parsePreferences(aptPreferences) : [], false);
+    for (const pending of packages) applyPackageInstall(world, node, pending);
+    const installed = packages.map(({ name, to }) => ({ name, to }));
+    world.log.record({ type: 'update-command.upgraded', machine: node.name, installed, readsPins });
+  }
   node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
   node.services = node.services.filter((name) => !breaks.includes(name));
   node.failedUnits = [...new Set([...node.failedUnits, ...breaks])];

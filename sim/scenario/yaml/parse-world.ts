@@ -162,6 +162,7 @@ const osSchema = nodeSchema
         for: timeSpanSchema.optional(),
         'exit-code': z.int().min(0).max(255).optional(),
         prints: z.array(z.string()).optional(),
+        upgrades: z.enum(['all', 'without-pins']).optional(),
         breaks: z.array(z.string()).optional(),
       })
       .transform(toSpecFields)

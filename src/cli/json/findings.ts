@@ -101,6 +101,7 @@ export const warnings = list(
     atMs: [number, 'When the warning was given.'],
     stays: [optional(text), 'Why the guest was not moved.', { as: 'notMovedReason' }],
     precondition: [optional(text), 'What to do before starting the guest.'],
+    isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],
   }),
 );

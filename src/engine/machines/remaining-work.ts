@@ -9,6 +9,13 @@ export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunSt
     .map(({ headline, advice }) => `${headline}; next: ${advice}`);
 }
 
+/** Describes the rejected versions that the machine got during its upgrade. Its turn has failed if there are any. */
+export function listRejectedInstallNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly string[] {
+  return warnings
+    .filter(({ subject, isRejectedInstall }) => subject === machine && isRejectedInstall === true)
+    .map(({ headline, advice }) => `${headline}; next: ${advice}`);
+}
+
 /** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
 export function wasOnlyWorkLeftUndone({ node, packages, rebooted }: MachinePatchOutcome, state: Pick<RunState, 'warnings'>): boolean {
   return packages === 0 && !rebooted && listRemainingWorkNotes(node, state).length > 0;

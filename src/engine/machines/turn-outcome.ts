@@ -11,7 +11,7 @@ import type { MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
-import { hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
+import { hasUpdateCommandFailed, listRejectedInstallNotes, listRemainingWorkNotes } from './remaining-work.ts';
 import { getStepStatus, isRestartStep, isStepOfKind, listTurnSteps } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
@@ -31,7 +31,9 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
     (step) => isStepOfKind(step, 'update-app') && hasUpdateCommandFailed(step, context.state()),
   );
   const left = [...remainingWork, ...(failedUpdate === undefined ? [] : await listFailureNotes(failedUpdate, context)), ...restartNotes];
-  const hookFailures = await endMachineDisruptions(node, failedUpdate === undefined ? 'success' : 'failed', context);
+  const rejected = listRejectedInstallNotes(node, context.state());
+  const hasFailed = failedUpdate !== undefined || rejected.length > 0;
+  const hookFailures = await endMachineDisruptions(node, hasFailed ? 'failed' : 'success', context);
   await context.record({
     type: 'node.done',
     node,
@@ -39,8 +41,8 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
     packages: set === undefined ? 0 : withAddedPackages(set, node, context.state()).changes.length,
     rebooted,
     ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
-    left: [...hookFailures, ...left],
-    ...(hookFailures.length === 0 && failedUpdate === undefined ? {} : { failed: true }),
+    left: [...hookFailures, ...rejected, ...left],
+    ...(hookFailures.length === 0 && !hasFailed ? {} : { failed: true }),
   });
 }
 

@@ -251,6 +251,8 @@ export type RunEvent =
       readonly takesBack?: string;
       /** True if the warning describes work that was left undone on the machine, so that the machine's result lists it too. */
       readonly isRemainingWork?: true;
+      /** True if the machine got a rejected version during its upgrade, so that its turn ends as failed. */
+      readonly isRejectedInstall?: true;
     }
   /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {

@@ -4,7 +4,7 @@ import { downgradeSimulationQuery, partialUpgradeSimulationQuery } from '../../c
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
-import { getPackageSpec, isPackageChangePending, type PackageSet } from '../../model/packages/package-set.ts';
+import { getPackageSpec, isPackageChangePending, type PackageSet, type WithheldVersion } from '../../model/packages/package-set.ts';
 import { getRejectionScope, type RejectionList } from '../../model/packages/rejection.ts';
 import { copyWithholding, findMatchingPin, reviseWithheldUpgrade, updateWithheldVersions } from '../../model/packages/withheld.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
@@ -34,6 +34,20 @@ export async function readPendingPackages(planned: PackageSet, shell: HostShell)
   });
   const { pending } = await runQueries(shell, { pending: partialUpgradeSimulationQuery(stillChosen, allPins) });
   return mapQueryResult(pending, (set) => copyWithholding(set, allowed.value));
+}
+
+/**
+ * Lists the versions that are withheld from a machine now.
+ *
+ * @throws PauseError if the list of rejections is damaged.
+ */
+export async function readWithheldVersions(
+  planned: PackageSet,
+  { shell, host }: HostShell,
+): Promise<QueryResult<readonly WithheldVersion[]>> {
+  const rejections = await readRejections(shell);
+  assertRejectionsIntact(rejections, host.name);
+  return mapQueryResult(rejections, (value) => updateWithheldVersions(planned, getRejectionScope(host), value));
 }
 
 /** @throws PauseError if the list of rejections is damaged. */

@@ -60,6 +60,7 @@ import {
   formatInterruptionAdvice,
 } from './verify-upgrade.ts';
 import { readPendingPackages } from './pending-packages.ts';
+import { readRejectionBaseline } from './rejected-installs.ts';
 import { replaceWithheldChanges } from '../../model/packages/withheld.ts';
 import { formatRunFileLocation } from '../../model/run/run-files.ts';
 
@@ -81,8 +82,9 @@ export const createAptUpgradeHandler = (
     const queries = { kept: unmergedConffilesQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) };
     const [{ kept, hold }, now] = await Promise.all([runQueries(getHostShell(context, node), queries), readPreUpgradeState(step, context)]);
     assertMachineNotOnHold(node, hold, context);
-    const { audit } = preUpgradeStateCache.put(step.id, now, context);
+    const { audit, pending } = preUpgradeStateCache.put(step.id, now, context);
     return {
+      ...(await readRejectionBaseline({ shell: getHostShell(context, node), pins: valueOrDefault(pending, step.set).pins })),
       ...(getObservedBootId === undefined ? {} : { bootId: await getObservedBootId(node, context) }),
       whole: wholeBefore === true || (audit.known && audit.value === ''),
       keptConffiles: kept.known ? kept.value : [],

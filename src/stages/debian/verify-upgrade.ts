@@ -27,12 +27,16 @@ import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
 import { removeSystemdJob } from './systemd-job.ts';
 import { readWantedPackages } from './pending-packages.ts';
+import { reportRejectedInstalls } from './rejected-installs.ts';
+import type { RejectionBaseline } from '../../model/packages/rejected-installs.ts';
+import { getRejectionScope } from '../../model/packages/rejection.ts';
+import { listWithheldVersions } from '../../model/packages/withheld.ts';
 
 /**
  * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
  * dpkg is never repaired automatically.
  */
-export interface BeforeUpgrade {
+export interface BeforeUpgrade extends RejectionBaseline {
   readonly [key: string]: string | boolean | readonly string[];
   /**
    * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again. Old journals lack
@@ -76,6 +80,12 @@ export async function verifyUpgrade(
   const set = wanted.value;
   const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
   if (audit.value === '' && missing.length === 0) {
+    if (!rejections.known && rejections.isDamaged !== true) return { yes: false, evidence: rejections.why };
+    // A list that was damaged meanwhile must not hold up a machine that is already upgraded.
+    const pins = rejections.known
+      ? listWithheldVersions({ machine: getRejectionScope(shell.host), rejections: rejections.value })
+      : set.pins;
+    await reportRejectedInstalls({ node, set }, { pins }, remembered, context);
     await warnAboutKeptConffiles(node, remembered, kept, context);
     return buildUpgradeSuccess(step.set, set);
   }

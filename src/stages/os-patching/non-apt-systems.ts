@@ -1,5 +1,6 @@
 /** Describes how systems that do not use apt are inspected and patched. */
 import {
+  apkInstalledQuery,
   apkRefreshArgv,
   apkUpgradeSimulationQuery,
   apkUpgradeArgv,
@@ -28,10 +29,8 @@ import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
 import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { removeDetachedJobCommand, detachedJobLogQuery, detachedJobStateQuery, startDetachedJobCommand } from './clients/detached-job.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../debian/systemd-job.ts';
-import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
-import { getRejectionScope } from '../../model/packages/rejection.ts';
-import { updateWithheldVersions } from '../../model/packages/withheld.ts';
-import { assertRejectionsIntact } from '../debian/pending-packages.ts';
+import type { InstalledVersion } from '../../model/packages/rejected-installs.ts';
+import { readWithheldVersions } from '../debian/pending-packages.ts';
 import { withholdApkUpdates, withholdDnfUpdates } from './non-apt-withholding.ts';
 
 /** Runs a long command so that it survives a lost connection: as a systemd unit, or as a detached process if there is no systemd. */
@@ -76,6 +75,7 @@ export interface NonAptDistribution {
   /** Whether upgrades on this system run as systemd units. */
   readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
+  readonly installedQuery: Query<readonly InstalledVersion[]>;
   upgradeArgv(set: PackageSet): Argv;
   /** Returns what is left of the available updates if these versions are withheld. */
   withhold(hostShell: HostShell, available: PackageSet, pins: readonly WithheldVersion[]): Promise<QueryResult<PackageSet>>;
@@ -100,6 +100,7 @@ const fedora: NonAptDistribution = {
   jobs: systemdJobRunner,
   needsSystemd: true,
   refreshArgv: dnfRefreshArgv(),
+  installedQuery: rpmInstalledQuery,
   readPackagesInUse: readRpmPackagesInUse,
   upgradeArgv: ({ changes, withheld }) => dnfUpgradeArgv(changes, withheld),
   withhold: (_hostShell, available, pins) => Promise.resolve(knownValue(withholdDnfUpdates(available, pins))),
@@ -145,6 +146,7 @@ const alpine: NonAptDistribution = {
   jobs: detachedJobRunner,
   needsSystemd: false,
   refreshArgv: apkRefreshArgv(),
+  installedQuery: apkInstalledQuery,
   upgradeArgv: ({ withheld = [] }) => apkUpgradeArgv(withheld.flatMap(({ name, indirect }) => (indirect === true ? [] : name))),
   withhold: withholdApkUpdates,
   // apk does not record when packages were installed, so `changed` is always empty.
@@ -171,11 +173,10 @@ export async function readPendingNonAptPackages(
   planned: PackageSet,
   hostShell: HostShell,
 ): Promise<QueryResult<PackageSet>> {
-  const [rejections, { pending }] = await Promise.all([readRejections(hostShell.shell), system.readPackages(hostShell)]);
-  assertRejectionsIntact(rejections, hostShell.host.name);
-  if (!rejections.known) return rejections;
+  const [pins, { pending }] = await Promise.all([readWithheldVersions(planned, hostShell), system.readPackages(hostShell)]);
+  if (!pins.known) return pins;
   if (!pending.known) return pending;
-  return system.withhold(hostShell, pending.value, updateWithheldVersions(planned, getRejectionScope(hostShell.host), rejections.value));
+  return system.withhold(hostShell, pending.value, pins.value);
 }
 
 /** On these systems proxroll only counts the pending updates. The administrator installs them. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
+  apkInstalledQuery,
   apkUpgradeSimulationQuery,
   dnfSecurityUpgradesQuery,
   dnfUpgradesQuery,
@@ -109,4 +110,15 @@ test('parses BusyBox output', () => {
   const missing = { exitCode: 1, stderr: "df: /boot/efi: can't find mount point\n" };
   assert.deepEqual(parsed(posixDiskSpaceQuery, `${df}${row2}${row2}`, missing), [root, boot]);
   assert.throws(() => parsed(posixDiskSpaceQuery, 'Filesystem\n'), /a row/);
+});
+
+test("splits apk's installed packages into name and version, and refuses any other line", () => {
+  const read = (stdout: string) => apkInstalledQuery.parse({ exitCode: 0, stdout, stderr: '', tookMs: 1 }, 'x');
+  const lines = [
+    'WARNING: no cache',
+    'font-misc-75dpi-1.0.4-r1 x86_64 {font} (MIT) [installed]',
+    '.deps-20260301.040000 noarch {} () [installed]',
+  ];
+  assert.deepEqual(read(lines.join('\n')), [{ name: 'font-misc-75dpi', version: '1.0.4-r1' }]);
+  for (const text of ['', 'busybox\n']) assert.throws(() => read(text), { name: 'UnparsableOutputError' });
 });

@@ -13,6 +13,7 @@ import {
 } from '../../../clients/core/query.ts';
 import { isValidPackageChange, isValidPackageName } from '../../../model/text/untrusted-text.ts';
 import type { PackageChange, PackageSet } from '../../../model/packages/package-set.ts';
+import type { InstalledVersion } from '../../../model/packages/rejected-installs.ts';
 import type { Argv } from '../../../ports/shell.ts';
 
 /** dnf 4 adds a line break of its own, so its output contains empty lines. */
@@ -119,6 +120,22 @@ export function apkPartialUpgradeSimulationQuery(ignored: readonly string[]): Qu
 }
 
 export const apkUpgradeSimulationQuery: Query<PackageSet> = apkPartialUpgradeSimulationQuery([]);
+
+/** Lists the installed packages, whose lines begin like `busybox-1.37.0-r9 x86_64`. Source: `man apk-list`. */
+export const apkInstalledQuery: Query<readonly InstalledVersion[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.dpkg, 'apk', 'list', '--installed'),
+  (text, source) => {
+    // A name that begins with a dot is a virtual package, which only groups others.
+    const lines = nonEmptyLines(text).filter((line) => !/^(WARNING: |\.)/.test(line));
+    if (lines.length === 0) throw createUnparsableOutputError(source, 'the package list', text);
+    return lines.map((line) => {
+      const [, name, version] = /^(\S{1,200}?)-(\d[^\s-]{0,200}(?:-r\d{1,9})?) /.exec(line) ?? [];
+      if (name === undefined || version === undefined || !isValidPackageChange({ name, to: version }))
+        throw createUnparsableOutputError(source, 'a package', line);
+      return { name, version };
+    });
+  },
+);
 
 export function apkRefreshArgv(): Argv {
   return ['apk', 'update'];

@@ -2,9 +2,11 @@
  * Runs the administrator's `update` command as a background job, with or without systemd. The job keeps its files on disk rather than in
  * `/run`, so that even after a restart of the machine it is known that the command was started.
  */
+import { formatAptPreferences } from '../../../clients/apt/pins.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
 import { createUnparsableOutputError, textQuery, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import type { WithheldVersion } from '../../../model/packages/package-set.ts';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
@@ -20,12 +22,14 @@ const maxLineLength = 500;
  * - Creating the link `pid` succeeds only once, so a repeated start cannot repeat the command.
  * - `dd` copies the output without buffering it, and only its end is kept. The reader stays for as long as a daemon holds the pipe open.
  * - `INVOCATION_ID` is removed because it makes Podman attach new containers to the job's unit.
+ * - `APT_CONFIG` gives the pins to every apt that the command starts. The file is emptied at the end, because daemons inherit the variable.
  * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
  */
 const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
 seconds=$2 unit=$3
 : >log; mkfifo pipe || exit 0
 sync . ..
+trap '[ ! -f apt.conf ] || : >apt.conf' EXIT
 {
   while dd bs=4096 count=64 of=new 2>/dev/null && [ -s new ]; do
     cat log new | tail -c ${maxOutputBytes} >next && mv next log && : >new
@@ -34,6 +38,7 @@ sync . ..
 } <pipe &
 reader=$!
 (
+  [ ! -f apt.conf ] || export APT_CONFIG="$1/apt.conf"
   umask 022; cd /root 2>/dev/null || cd /
   unset INVOCATION_ID JOURNAL_STREAM LC_ALL
   export HOME=/root USER=root LANG=C.UTF-8 TERM=dumb DEBIAN_FRONTEND=noninteractive
@@ -57,9 +62,10 @@ const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000'
 
 /**
  * A shell script that starts the supervisor script in the background. It does not start the supervisor if this run's job was started before
- * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script and the
- * `update` command. The supervisor script and the command are written to files, because systemd would expand the dollar signs in a command
- * line.
+ * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script, the
+ * `update` command and apt's pins, which may be empty. The supervisor script and the command are written to files, because systemd would
+ * expand the dollar signs in a command line. The pins replace the machine's own `/etc/apt/preferences`, which is therefore appended. apt
+ * never reads the job's folder by itself, so a crash leaves no pin in force.
  */
 export const startUpdateJobScript = `${isRunningFunction}
 umask 077; job=$1 unit=proxroll-update-\${1##*/}
@@ -70,6 +76,12 @@ for other in "\${job%/*}"/*; do
 done
 save() { printf '%s\\n' "$2" >"$job/$1.$$" && mv "$job/$1.$$" "$job/$1"; }
 mkdir -p "$job" && save supervise "$3" && save command "$4" || exit 1
+if [ -n "$5" ]; then
+  own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
+  save preferences "$5$([ ! -f "$own" ] || cat "$own")" || exit 1
+  save apt.conf "$([ ! -f "$APT_CONFIG" ] || cat "$APT_CONFIG")
+Dir::Etc::Preferences \\"$job/preferences\\";" || exit 1
+fi
 if [ -d /run/systemd/system ]; then
   systemd-run --unit="$unit" --quiet --collect --property=KillMode=process --property=IgnoreSIGPIPE=no --property=UMask=0077 \\
     -- /bin/sh "$job/supervise" "$job" "$2" "$unit" || exit 1
@@ -94,14 +106,16 @@ export interface UpdateJob {
   /** The administrator's shell code, which is passed on unchanged. */
   readonly command: string;
   readonly timeoutS: number;
+  /** The versions that apt must not choose if the command calls it. */
+  readonly pins?: readonly WithheldVersion[];
 }
 
 function getJobFolder(run: string, parent: string): string {
   return `${parent}/${assertValidRunId(run)}`;
 }
 
-export function startUpdateJobCommand({ run, command, timeoutS }: UpdateJob, parent = updateJobsFolder): ShellCommand {
-  const scriptArguments = [getJobFolder(run, parent), `${timeoutS}`, supervisorScript, command];
+export function startUpdateJobCommand({ run, command, timeoutS, pins = [] }: UpdateJob, parent = updateJobsFolder): ShellCommand {
+  const scriptArguments = [getJobFolder(run, parent), `${timeoutS}`, supervisorScript, command, formatAptPreferences(pins)];
   return mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments);
 }
 

@@ -2,8 +2,6 @@
  * These steps refresh and upgrade a machine that uses dnf or apk. Success is judged by the installed versions instead of the exit code.
  * When a package script fails, dnf still installs the package, but whether it exits with 0 depends on the dnf release.
  */
-import { holdFilesQuery } from '../../../clients/linux/host.ts';
-import { runQueries } from '../../../clients/core/query.ts';
 import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { trackSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
@@ -15,7 +13,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
-import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
+import { prepareInstallation, reportRejectedInstalls } from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import { readPendingNonAptPackages, type NonAptDistribution } from '../non-apt-systems.ts';
 import { defineMachineStep } from './define-step.ts';
@@ -56,18 +54,14 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
 }
 
 export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineStepHandler {
-  const { tool, jobs } = system;
+  const { tool, jobs, installedQuery } = system;
   const readPending = async ({ node, set = emptyPackageSet }: MachineStep, context: RunContext) => {
     return unwrapQueryResultOrThrow(await readPendingNonAptPackages(system, set, getHostShell(context, node)));
   };
   return defineMachineStep(
     { ...propertiesByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
     {
-      remember: async ({ node }, context) => {
-        const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
-        assertMachineNotOnHold(node, hold, context);
-        return {};
-      },
+      remember: ({ node }, context) => prepareInstallation(node, installedQuery, context),
       run: async (step, _memo, context) => {
         const { node, set = emptyPackageSet } = step;
         const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
@@ -82,7 +76,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         if (changes.length === 0 && set.changes.length > 0) return;
         await jobs.start(hostShell, unit, system.upgradeArgv({ ...set, changes, withheld: pending.withheld ?? [] }));
       },
-      probe: async (step, _memo, context) => {
+      probe: async (step, baseline, context) => {
         const { node, set = emptyPackageSet } = step;
         const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
@@ -101,6 +95,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
               headline: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
               advice: `see ${formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', node))}`,
             });
+          await reportRejectedInstalls({ node, set }, { pins: now.pins, installedQuery }, baseline, context);
           const isAsPlanned = set.changes.every((change) => wanted.includes(change));
           return buildUpgradeSuccess(set, isAsPlanned ? set : revisePackageSet(set, { ...now, changes: wanted, removals: set.removals }));
         }

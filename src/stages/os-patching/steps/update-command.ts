@@ -1,21 +1,31 @@
 /** This step runs the administrator's `update` command once, after the package upgrade and before the restart and the verification. */
+import { readPackageState, readPinnedSimulation } from '../../../clients/apt/package-state.ts';
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
-import { runQueries, runQuery } from '../../../clients/core/query.ts';
-import { holdFilesQuery } from '../../../clients/linux/host.ts';
+import { runQuery } from '../../../clients/core/query.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { failedUpdateDetail, listRemainingWorkNotes } from '../../../engine/machines/remaining-work.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { judgeUpdateCommand } from '../../../gates/update-command.ts';
+import { emptyPackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
+import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
-import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
+import { readWithheldVersions } from '../../debian/pending-packages.ts';
+import {
+  describeRejectedInstalls,
+  manualDowngradeAdvice,
+  prepareInstallation,
+  readRejectedInstalls,
+} from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { startUpdateJobCommand, updateJobsFolder, updateJobStateQuery, type EndedUpdateJob } from '../clients/update-job.ts';
+import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { decideGuestRollback } from '../rollback/rollback-facts.ts';
 import { defineMachineStep } from './define-step.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
@@ -33,18 +43,15 @@ export const runUpdateCommandHandler = defineMachineStep(
     runsDetached: true,
   },
   {
-    remember: async ({ node }, context) => {
-      const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
-      assertMachineNotOnHold(node, hold, context);
-      return {};
-    },
+    remember: (step, context) => prepareInstallation(step.node, findNonAptSystem(step)?.installedQuery, context),
     run: async (step, _memo, context) => {
       const command = findUnchangedCommand(step, context);
       if (command === undefined) return;
-      const job = { run: context.state().run, command, timeoutS: context.runtime.config.deadlines.update * 60 };
+      const pins = await wrapQueryErrorAsStepNotStarted(readAptPins(step, context));
+      const job = { run: context.state().run, command, timeoutS: context.runtime.config.deadlines.update * 60, pins };
       await runCommandOrThrow(getHostShell(context, step.node), startUpdateJobCommand(job));
     },
-    probe: async (step, _memo, context) => {
+    probe: async (step, baseline, context) => {
       const { node } = step;
       const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run));
       if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${node}` };
@@ -54,7 +61,7 @@ export const runUpdateCommandHandler = defineMachineStep(
           evidence: 'the update command of an earlier run is still running',
           advice: (retry) => `wait until it has finished or timed out, then: ${retry}`,
         });
-      if (job.kind !== 'absent') return reportEndedJob(step, job, context);
+      if (job.kind !== 'absent') return reportEndedJob(step, job, baseline, context);
       if (findUnchangedCommand(step, context) !== undefined)
         return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
       const what = 'the update command was not run, because it was changed or removed after the plan was made';
@@ -70,6 +77,32 @@ export const runUpdateCommandHandler = defineMachineStep(
   },
 );
 
+function findNonAptSystem({ packageManager }: MachineStep): NonAptDistribution | undefined {
+  return nonAptDistributions.find(({ tool }) => tool === packageManager);
+}
+
+/** Returns the pins that an upgrade would get now. They include the updates for which apt would otherwise remove a rejected package. */
+async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {
+  if (findNonAptSystem(step) !== undefined) return [];
+  const shell = getHostShell(context, step.node);
+  const planned = context.state().plan?.machines?.find(({ node }) => node === step.node)?.set ?? emptyPackageSet;
+  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(planned, shell));
+  if (pins.length === 0) return [];
+  return unwrapQueryResultOrThrow(await readPinnedSimulation(shell, await readPackageState(shell), pins)).pins ?? pins;
+}
+
+/** dnf and apk take no pins, and a command can get around those of apt, for example by naming a version or through `sudo`. */
+async function readRejectedInstallsOfCommand(
+  step: MachineStep,
+  baseline: RejectionBaseline,
+  context: RunContext,
+): Promise<readonly InstalledVersion[]> {
+  if (baseline.rejections === undefined) return [];
+  const shell = getHostShell(context, step.node);
+  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(emptyPackageSet, shell));
+  return readRejectedInstalls({ shell, pins, installedQuery: findNonAptSystem(step)?.installedQuery }, baseline);
+}
+
 /** Returns the configured command if it is still the one in the plan. The configuration may have changed while the run was paused. */
 function findUnchangedCommand(step: MachineStep, context: RunContext): string | undefined {
   const { update } = getPlannedSettings(step, context);
@@ -79,28 +112,43 @@ function findUnchangedCommand(step: MachineStep, context: RunContext): string | 
 /**
  * Saves the output of the finished `update` command in the run's folder, and converts the command's result to the step's result.
  *
+ * A command that has installed a rejected version has failed, whatever its exit code.
+ *
  * A guest that can be rolled back goes on to its restart and verification after a failure, because only those show whether a rollback is
  * worth the loss of its package updates and data. Any other machine is left as it is, because a restart could take its application down.
  *
  * @throws PauseError if the command failed, and the machine cannot be rolled back.
  */
-async function reportEndedJob(step: MachineStep, job: EndedUpdateJob, context: RunContext): Promise<StepProbeResult> {
+async function reportEndedJob(
+  step: MachineStep,
+  job: EndedUpdateJob,
+  baseline: RejectionBaseline,
+  context: RunContext,
+): Promise<StepProbeResult> {
   const { node } = step;
   const logFile = buildMachineLogFileName('update', node);
   await saveProgramLog(logFile, job.output.map((line) => `${line}\n`).join(''), context);
   const verdict = judgeUpdateCommand(job, findUnchangedCommand(step, context));
   const output = summarizeOutput(job.output);
-  if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
-  const advice = `see ${formatRunFileLocation(context.state(), logFile)}, and run the command by hand`;
-  if (verdict.kind === 'failed') {
-    const evidence = `${verdict.why}; ${output}`;
-    if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed)
-      throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
-    await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
-    return { yes: true, detail: failedUpdateDetail };
+  const log = formatRunFileLocation(context.state(), logFile);
+  const rejected = await readRejectedInstallsOfCommand(step, baseline, context);
+  if (rejected.length > 0) {
+    const causes = [`it installed ${describeRejectedInstalls(rejected)}`, ...(verdict.kind === 'ran' ? [] : [verdict.why]), output];
+    return reportFailure(step, causes.join('; '), `see ${log}; ${manualDowngradeAdvice}`, context);
   }
+  if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
+  const advice = `see ${log}, and run the command by hand`;
+  if (verdict.kind === 'failed') return reportFailure(step, `${verdict.why}; ${output}`, advice, context);
   await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, advice, context);
   return { yes: true, detail: 'declined' };
+}
+
+async function reportFailure(step: MachineStep, evidence: string, advice: string, context: RunContext): Promise<StepProbeResult> {
+  const { node } = step;
+  if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed)
+    throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
+  await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
+  return { yes: true, detail: failedUpdateDetail };
 }
 
 const summaryLines = 3;

@@ -1,0 +1,101 @@
+/** Checks the result of a step that installs software against the rejections. Pins do not bind other programs, or a later rejection. */
+import { installedSourcesQuery } from '../../clients/apt/installed-sources.ts';
+import type { HostShell } from '../../clients/core/command.ts';
+import { runQueries, runQuery, type Query } from '../../clients/core/query.ts';
+import { holdFilesQuery } from '../../clients/linux/host.ts';
+import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
+import { listRejectedInstallNotes } from '../../engine/machines/remaining-work.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { emptyPackageSet, type PackageChange, type PackageSet, type WithheldVersion } from '../../model/packages/package-set.ts';
+import {
+  buildRejectionBaseline,
+  formatInstalledVersion,
+  listRejectedInstalls,
+  listRejectionPins,
+  type InstalledVersion,
+  type RejectionBaseline,
+} from '../../model/packages/rejected-installs.ts';
+import { getKernelSeriesPackage } from '../../model/packages/rejection.ts';
+import { formatRollbackCommand } from '../../model/run/rollback.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { assertMachineNotOnHold } from './machine-hold.ts';
+import { readWithheldVersions } from './pending-packages.ts';
+
+export interface RejectionCheck {
+  readonly shell: HostShell;
+  /** The versions that are withheld from the machine now. If none is rejected, the machine is not asked. */
+  readonly pins: readonly WithheldVersion[] | undefined;
+  /** Lists the installed packages. The default is dpkg's list. */
+  readonly installedQuery?: Query<readonly InstalledVersion[]> | undefined;
+}
+
+export async function readRejectionBaseline({
+  shell,
+  pins,
+  installedQuery = installedSourcesQuery,
+}: RejectionCheck): Promise<RejectionBaseline> {
+  const rejections = listRejectionPins(pins);
+  return rejections.length === 0 ? {} : buildRejectionBaseline(rejections, await runQuery(shell, installedQuery));
+}
+
+/**
+ * Makes the last checks of a step that installs software without proxroll's apt call, and reads its baseline.
+ *
+ * @throws PauseError if the machine is on hold, or the list of rejections is damaged.
+ */
+export async function prepareInstallation(
+  node: string,
+  installedQuery: RejectionCheck['installedQuery'],
+  context: RunContext,
+): Promise<RejectionBaseline> {
+  const shell = getHostShell(context, node);
+  const [{ hold }, pins] = await Promise.all([
+    runQueries(shell, { hold: holdFilesQuery(context.runtime.config.hold_paths) }),
+    readWithheldVersions(emptyPackageSet, shell),
+  ]);
+  assertMachineNotOnHold(node, hold, context);
+  return readRejectionBaseline({ shell, pins: unwrapQueryResultOrThrow(pins), installedQuery });
+}
+
+export async function readRejectedInstalls(
+  { shell, pins, installedQuery = installedSourcesQuery }: RejectionCheck,
+  baseline: RejectionBaseline,
+  planned: readonly PackageChange[] = [],
+): Promise<readonly InstalledVersion[]> {
+  const rejections = listRejectionPins(pins);
+  return rejections.length === 0 ? [] : listRejectedInstalls(baseline, rejections, planned, await runQuery(shell, installedQuery));
+}
+
+/**
+ * Warns if a finished upgrade has left a rejected version, which makes the machine's turn end as failed. The turn goes on, because
+ * stopping it would not take the version back, and would leave the machine unverified.
+ */
+export async function reportRejectedInstalls(
+  { node, set }: { readonly node: string; readonly set: PackageSet },
+  check: Omit<RejectionCheck, 'shell'>,
+  baseline: RejectionBaseline,
+  context: RunContext,
+): Promise<void> {
+  const state = context.state();
+  if (set.isDowngrade === true || listRejectedInstallNotes(node, state).length > 0) return;
+  const planned = withAddedPackages(set, node, state).changes;
+  const found = await readRejectedInstalls({ ...check, shell: getHostShell(context, node) }, baseline, planned);
+  const [first] = found;
+  if (first === undefined) return;
+  const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true;
+  const request = getKernelSeriesPackage(first.name) === undefined ? { node, package: first.name } : { node };
+  await context.record({
+    type: 'warned',
+    subject: node,
+    headline: `got ${describeRejectedInstalls(found)} during its upgrade`,
+    advice: isNode ? `to take it back: ${formatRollbackCommand(request)}` : manualDowngradeAdvice,
+    isRejectedInstall: true,
+  });
+}
+
+export const manualDowngradeAdvice = 'install the previous version on the machine, or wait for a fixed one';
+
+export function describeRejectedInstalls(found: readonly InstalledVersion[]): string {
+  return `the rejected ${formatShortList(found.map(formatInstalledVersion))}`;
+}
