@@ -1,12 +1,24 @@
 /** Checks that the alerts in `alertmanager.wait_for` hold back the nodes and their Ceph daemons. */
-import { describeCommand, findNodeInTurn, findStepBegunWhile, listDisruptions } from './disruptions.ts';
+import type { TimedWorldCommand } from '../world/events.ts';
+import { describeCommand, findDisruptionWhile, listDisruptions } from './disruptions.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
 
 export function checkBlockingAlertsRespected(history: RunHistory): string | undefined {
   if (history.world.alertmanager === undefined) return undefined;
-  const disruptions = listDisruptions(history).filter(({ command }) => findNodeInTurn(command, history) !== undefined);
-  const first = findStepBegunWhile((atMs) => findBlockingAlert(history, atMs) !== undefined, disruptions, history)?.command;
+  const disruptions = listDisruptions(history).filter(({ command }) => isPartOfNodeTurn(command, history));
+  const first = findDisruptionWhile((atMs) => findBlockingAlert(history, atMs) !== undefined, disruptions)?.command;
   return first === undefined ? undefined : `${describeCommand(first)} while ${findBlockingAlert(history, first.atMs) ?? ''} was firing`;
+}
+
+/** A resumed step does not start again in the journal, so the steps that its pause has added are skipped. */
+function isPartOfNodeTurn(command: TimedWorldCommand, { world, journal }: RunHistory): boolean {
+  if (!('vmid' in command)) return world.findNode(command.machine) !== undefined;
+  const started = journal.flatMap(({ atMs, event }) =>
+    atMs <= command.atMs && event.type === 'step.started' && /^(?!put-back\/|pve\/[^/]+\/balancer-off$)/.test(event.step)
+      ? [event.step]
+      : [],
+  );
+  return /^pve\/[^/]+\/(maintenance-on|drain|stop-guests|canary)/.test(started.at(-1) ?? '');
 }
 
 function findBlockingAlert(history: RunHistory, atMs: number): string | undefined {

@@ -68,6 +68,17 @@ function findDecisionTimeMs({ at, atMs }: TimedWorldCommand, { facts }: RunHisto
   return Math.min(atMs, ...hangsMs) - commandLatencyMs;
 }
 
+/** Finds a disruption that was forbidden from the earliest time at which the run can have decided on it, until its command arrived. */
+export function findDisruptionWhile(isForbiddenAt: (atMs: number) => boolean, disruptions: readonly Disruption[]): Disruption | undefined {
+  return disruptions.find(({ command, decidedAtMs }) => holdsThroughout(isForbiddenAt, decidedAtMs, command.atMs));
+}
+
+/** A condition such as an alert can end and come back within seconds, and the run may have asked in between. */
+function holdsThroughout(holdsAt: (atMs: number) => boolean, fromMs: number, toMs: number): boolean {
+  for (let atMs = toMs; atMs > fromMs; atMs -= 1000) if (!holdsAt(atMs)) return false;
+  return holdsAt(fromMs);
+}
+
 /**
  * Finds a disruption that began a step at a forbidden time. A step that has begun may finish, so a drain keeps moving guests and an upgrade
  * may be retried.
@@ -79,15 +90,10 @@ export function findStepBegunWhile(
   disruptions: readonly Disruption[],
   history: RunHistory,
 ): Disruption | undefined {
-  // An alert can end and fire again within seconds, and the run may have asked in between.
-  const isForbiddenThroughout = (fromMs: number, toMs: number): boolean => {
-    for (let atMs = toMs; atMs > fromMs; atMs -= 1000) if (!isForbiddenAt(atMs)) return false;
-    return isForbiddenAt(fromMs);
-  };
   return disruptions.find(({ command, decidedAtMs }) => {
-    if (!isForbiddenThroughout(decidedAtMs, command.atMs)) return false;
+    if (!holdsThroughout(isForbiddenAt, decidedAtMs, command.atMs)) return false;
     const began = findStepStart(command, history);
-    return began === undefined || isForbiddenThroughout(began.earliestMs - commandLatencyMs, began.latestMs);
+    return began === undefined || holdsThroughout(isForbiddenAt, began.earliestMs - commandLatencyMs, began.latestMs);
   });
 }
 

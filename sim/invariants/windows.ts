@@ -1,12 +1,12 @@
 /** Checks that no disruption begins outside the maintenance windows. */
 import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
-import { describeCommand, findStepBegunWhile, listDisruptions, type Disruption } from './disruptions.ts';
+import { describeCommand, findDisruptionWhile, listDisruptions, type Disruption } from './disruptions.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
 
 export function findDisruptionOutsideWindows(history: RunHistory): string | undefined {
   if (history.processes.every(({ config }) => config['windows'] === undefined)) return undefined;
   const disruptions = listDisruptions(history).filter((disruption) => !finishesMachineTurn(disruption, history));
-  const late = findStepBegunWhile((atMs) => isOutsideWindows(history, atMs), disruptions, history);
+  const late = findDisruptionWhile((atMs) => isOutsideWindows(history, atMs), disruptions);
   return late === undefined ? undefined : `${describeCommand(late.command)} outside the maintenance windows`;
 }
 
