@@ -12,7 +12,14 @@ import type { RunContext } from '../run-context.ts';
 import { waitUntilStepAllowed } from '../safety/step-permission.ts';
 import { pollUntilAnswered, pollUntilSettled } from './probe-step.ts';
 import { startSlowStepStartWarningTimer } from './slow-start.ts';
-import { createStepExecution, outsideDeadline, waitWithinDeadline, type PendingStep, type StepExecution } from './step-execution.ts';
+import {
+  createStepExecution,
+  describeStepFailure,
+  outsideDeadline,
+  waitWithinDeadline,
+  type PendingStep,
+  type StepExecution,
+} from './step-execution.ts';
 import type { StepProbeResult } from './step-handler.ts';
 import { catchTransientError, isTransientError, StepNotAllowedError, StepNotStartedError } from './transient-errors.ts';
 
@@ -152,7 +159,11 @@ function attemptUntilDone(
     progress = getProgress(result);
     if (++attempts === limits.attempts) {
       const tried = attempts === 1 ? 'one attempt' : `${attempts} attempts`;
-      const { code, reason } = handler.onTimeout(step, `${status.evidence} (${tried})`, 'advice' in status ? status.advice : undefined);
+      const { code, reason } = describeStepFailure(
+        execution,
+        `${status.evidence} (${tried})`,
+        'advice' in status ? status.advice : undefined,
+      );
       throw new PauseError(status.timeoutCode ?? code, reason);
     }
     await context.record({ type: 'step.retried', step: step.id, detail: status.evidence });

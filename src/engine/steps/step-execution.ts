@@ -1,7 +1,7 @@
 /** The state that the parts of the step executor share while they work on one step. */
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import type { StepKindProperties } from '../../model/plan/step-traits.ts';
-import { isMachineStep, type Step } from '../../model/plan/step.ts';
+import { isMachineStep, type Step, type StepId } from '../../model/plan/step.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { ShellError } from '../../ports/shell.ts';
@@ -95,15 +95,34 @@ export function describeMiddleOfStep({ id }: Step): string {
 }
 
 /** Reports a timeout as an unreachable machine if that is the real cause, and with the step's own message otherwise. */
-function createTimeoutPause({ step, handler, limits }: StepExecution, pending: PendingStep): PauseError {
+function createTimeoutPause(execution: StepExecution, pending: PendingStep): PauseError {
+  const { step, limits, context } = execution;
   const { status, error, when = describeMiddleOfStep(step) } = pending;
   if (error !== undefined) {
     const host = getUnresponsiveHostName(error) ?? step.node;
     // If the guest's node is unreachable, the pause is attributed to the node. Otherwise the guest's update would count as failed and be
     // undone.
     if (isMachineStep(step) && step.guest !== undefined && host !== step.node) return createUnresponsiveHostPause(host, error, when);
-    if (limits.silenceMs !== undefined && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
+    const isSilenceUnexpected = limits.silenceMs !== undefined || isStepPreparing(step.id, context);
+    if (isSilenceUnexpected && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
   }
-  const { code, reason } = handler.onTimeout(step, status.evidence, status.advice);
+  const { code, reason } = describeStepFailure(execution, status.evidence, status.advice);
   return new PauseError(status.timeoutCode ?? code, { ...reason, ...omitUndefined({ acceptable: status.acceptable }) });
+}
+
+/** Returns whether the step is still in the checks that precede its change. */
+export function isStepPreparing(id: StepId, context: RunContext): boolean {
+  const state = context.state().steps.get(id);
+  return state?.status === 'in-flight' && state.held === 'until-acting';
+}
+
+/** Describes a step that has run out of time or attempts. The handler's own text is about its change, which it may never have made. */
+export function describeStepFailure(
+  { step, handler, context }: StepExecution,
+  evidence: string,
+  advice?: string,
+): ReturnType<StepHandler<Step>['onTimeout']> {
+  if (!isStepPreparing(step.id, context)) return handler.onTimeout(step, evidence, advice);
+  const headline = `the step "${formatStepTitle(step.id)}" did not begin, because its last checks could not be completed`;
+  return { code: 'check.blocked', reason: { headline, evidence, advice: 'find and fix the cause, then: proxroll resume' } };
 }

@@ -3,10 +3,11 @@ import { runQueries } from '../../../clients/core/query.ts';
 import { scheduleReboot as orderReboot, isShuttingDownQuery, unitLogQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
 import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import type { FastRebootMethod, RebootStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { isStepPreparing } from '../../../engine/steps/step-execution.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
 
@@ -108,6 +109,7 @@ export function isNodeUpSinceBeforeRebootRequest(node: string, uptimeS: number, 
  * @throws PauseError if the reboot command has ended and the node is not shutting down.
  */
 export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'], context: RunContext): Promise<void> {
+  if (isStepPreparing(buildNodeStepId(node, 'reboot'), context)) return;
   const now = context.runtime.ports.clock.elapsed();
   const nodes = getPendingReboots(context);
   const pending = nodes.get(node) ?? createPendingReboot(context);
