@@ -162,6 +162,13 @@ do: [{ when: pve/pve2/drain done, guest: 130, restarts-without: storages }]`,
     ports: withDelayBefore(/systemctl reboot/, 3_600_000),
   },
   {
+    invariant: 9,
+    bug: 'a drain restarts a container after the window has closed',
+    scenario: `${oneNodeDue}guests: { 120: { kind: lxc, on: pve2 } }\nconfig: { windows: ['sun 04:00-04:40'], time_zone: UTC }`,
+    ports: withDelayBefore(/pct migrate 120 pve[13]/, 45 * 60_000),
+    hours: 1,
+  },
+  {
     invariant: 11,
     bug: 'a machine is rebooted that the configuration does not list',
     scenario: `${oneNodeDue}machines: { 192.0.2.5: { name: nas } }`,
@@ -249,6 +256,16 @@ config: { guests: { patch: { 120: web } } }`,
 config: { alertmanager: { server: 'http://192.0.2.9:9093', wait_for: [DiskFailing] } }
 do: [{ when: start, alertmanager: receives, alert: DiskFailing, instance: 'pve3:9100', for: 10h }]`,
     ports: (real) => withRewrittenResponses(real, (path, body) => (path === '/api/v2/alerts' ? '[]' : body)),
+  },
+  {
+    invariant: 37,
+    bug: 'the alerts are not read again after the OSDs of a node have stopped for its reboot',
+    scenario: `${oneNodeDue}nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } }
+alertmanager: 192.0.2.9:9093
+config: { alertmanager: { server: 'http://192.0.2.9:9093', wait_for: [DiskFailing] } }
+do: [{ when: pve/pve2/reboot acting, alertmanager: receives, alert: DiskFailing, instance: 'pve3:9100', for: 2m }]`,
+    ports: withDelayBefore(/systemctl reboot/, 30_000),
+    hours: 1,
   },
   {
     invariant: 38,

@@ -43,6 +43,8 @@ export class SimAlertmanager {
   silences: SimSilence[] = [];
   /** The longest time into the future for which any silence was ever saved. */
   longestLeaseMs = 0;
+  /** The times at which Alertmanager was down. `untilMs` is infinite while it still is. */
+  readonly outages: { readonly fromMs: number; untilMs: number }[] = [];
   readonly #alerts = new Map<string, SimAlert>();
   readonly #downNodes = new Set<string>();
   /** It is `undefined` while Alertmanager is down. */
@@ -81,12 +83,15 @@ export class SimAlertmanager {
 
   /** A killed Alertmanager loses the silences that are newer than its last snapshot. */
   goDown(how: 'stops' | 'is-killed'): void {
+    if (this.#startedAtMs !== undefined) this.outages.push({ fromMs: this.world.timers.now(), untilMs: Number.POSITIVE_INFINITY });
     this.#startedAtMs = undefined;
     if (how === 'is-killed')
       this.silences = this.silences.filter(({ startsAtMs }) => this.world.timers.now() - startsAtMs > snapshotIntervalMs);
   }
 
   start(): void {
+    const outage = this.outages.at(-1);
+    if (outage !== undefined) outage.untilMs = this.world.timers.now();
     this.#startedAtMs = this.world.timers.now();
     this.world.timers.after(prometheusDelayMs, () => this.#notify());
   }

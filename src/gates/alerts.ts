@@ -53,9 +53,9 @@ export function judgeAlertmanager(
           advice: `${fix}; or remove alertmanager.wait_for`,
         };
   }
-  const { blockingAlerts, uptimeMs } = facts.value;
+  const { blockingAlerts } = facts.value;
   if (blockingAlerts.length > 0) return describeFiringAlerts(blockingAlerts);
-  if (names.length === 0 || uptimeMs >= alertResendMs) return undefined;
+  if (names.length === 0 || knowsAllAlerts(facts)) return undefined;
   return {
     severity: 'blocker',
     subject,
@@ -66,9 +66,13 @@ export function judgeAlertmanager(
   };
 }
 
+export function knowsAllAlerts(facts: QueryResult<AlertmanagerFacts>): boolean {
+  return facts.known && facts.value.uptimeMs >= alertResendMs;
+}
+
 /**
- * Judges the alerts while the run has guests shut down. Alertmanager may be one of those guests, and only finishing the node brings it
- * back, so nothing but a firing alert blocks.
+ * Judges the alerts while Alertmanager may be in a guest that the run has shut down. Only finishing the node would bring it back, so
+ * nothing but a firing alert blocks.
  */
 export function judgeAlertsDuringOutage(facts: QueryResult<AlertmanagerFacts>): Omit<Finding, 'check'> | undefined {
   return facts.known && facts.value.blockingAlerts.length > 0 ? describeFiringAlerts(facts.value.blockingAlerts) : undefined;

@@ -169,6 +169,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'step.done':
       return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetailInParentheses(event.detail)}`);
     case 'change.made':
+      if (event.change.kind === 'ha-maintenance' && event.change.isWithdrawn === true)
+        return info(`${event.change.node}: the request for HA maintenance is withdrawn`);
       if (event.change.kind === 'ha-maintenance' && !isChangeInPlace(event.change))
         return warning(`${event.change.node}: somebody else has ended its HA maintenance`);
       if (event.change.kind === 'kernel-trial' && event.change.pinnedAtMs !== undefined)

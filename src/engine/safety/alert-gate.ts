@@ -1,10 +1,11 @@
 /** Holds back the work on nodes while one of the alerts in `alertmanager.wait_for` fires. */
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
-import { judgeAlertmanager, judgeAlertsDuringOutage } from '../../gates/alerts.ts';
+import { judgeAlertmanager, judgeAlertsDuringOutage, knowsAllAlerts } from '../../gates/alerts.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { listGuestsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { readAlertmanagerFacts } from '../alertmanager/connection.ts';
 import { listSilenceChanges } from '../alertmanager/silences.ts';
+import { listActiveGuestMoves } from '../journal/run-state.ts';
 import type { RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import type { Obstacle } from './obstacles.ts';
@@ -14,6 +15,18 @@ import type { DesiredSilence } from '../../model/run/silence.ts';
 const unreachableTimeoutMs = 10 * 60_000;
 /** A pause starts the stopped guests again, so it comes sooner while guests are down. */
 const outageTimeoutMs = 2 * 60_000;
+/** A step that has begun must end or pause near its deadline, so it cannot wait for an alert as long as one that has not. */
+export const maxAlertWaitInStepMs = 10 * 60_000;
+
+declare module '../per-run-state.ts' {
+  interface PerRunState {
+    /**
+     * How many operations on guests the run had finished when Alertmanager last answered. Until the next one begins, it is known not to
+     * depend on a guest that is down.
+     */
+    guestOperationsAtAlertAnswer?: number;
+  }
+}
 
 /**
  * Returns `undefined` if the alerts allow work on a node.
@@ -24,16 +37,20 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
   const { runtime } = context;
   const settings = getAlertmanagerConfig(runtime.config);
   if (settings === undefined || settings.wait_for.length === 0) return undefined;
+  const run = context.state();
+  const operations = listActiveGuestMoves(run).length === 0 ? run.guests.length : undefined;
   const facts = await readAlertmanagerFacts(settings.wait_for, runtime, areGuestsDown ? listSilencesOfStoppedGuests(context) : undefined);
-  const blocker = areGuestsDown ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
+  if (operations !== undefined && knowsAllAlerts(facts)) context.perRun.guestOperationsAtAlertAnswer = operations;
+  const mayBeDownWithGuest = areGuestsDown && context.perRun.guestOperationsAtAlertAnswer !== run.guests.length;
+  const blocker = mayBeDownWithGuest ? judgeAlertsDuringOutage(facts) : judgeAlertmanager(settings, facts);
   if (blocker === undefined) return undefined;
   const { headline, evidence, advice } = blocker;
-  const alertTimeoutMs = areGuestsDown ? outageTimeoutMs : minutesToMs(runtime.config.deadlines.drain);
+  const timeoutMs = facts.known ? minutesToMs(runtime.config.deadlines.drain) : unreachableTimeoutMs;
   return {
     kind: facts.known ? 'alert' : 'alertmanager',
     waitingFor: `this problem to clear: ${headline}`,
     advice,
-    timeoutMs: facts.known ? alertTimeoutMs : unreachableTimeoutMs,
+    timeoutMs: areGuestsDown ? outageTimeoutMs : timeoutMs,
     pause: new PauseError('check.blocked', { headline, evidence, advice: `${advice}; then: proxroll resume` }),
   };
 }

@@ -16,15 +16,12 @@ import {
 import type { RunContext } from '../run-context.ts';
 import { getStepHandler } from '../steps/step-limits.ts';
 import { StepNotAllowedError } from '../steps/transient-errors.ts';
-import { areGuestsDownForNode, findAlertObstacle } from './alert-gate.ts';
+import { areGuestsDownForNode, findAlertObstacle, maxAlertWaitInStepMs } from './alert-gate.ts';
 import { findDependencyObstacle } from './disruption-gate.ts';
 import { beginStepDisruptions } from './disruptions.ts';
 import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from './time-left.ts';
 import { admitGuestsOfStep } from '../planning/admit-step.ts';
-
-/** A step that has begun must end or pause near its deadline, so it cannot wait for an alert as long as one that has not. */
-const maxAlertWaitInStepMs = 10 * 60_000;
 
 export interface StepAttempt {
   readonly step: Step;

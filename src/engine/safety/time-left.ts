@@ -65,12 +65,18 @@ function formatShortWindowAdvice(neededMs: number, config: Config, nowMs: number
  * @throws PauseError with the code `window.closed`.
  */
 export function assertWindowOpen(consequence: string, { runtime: { config, ports } }: RunContext): void {
-  const window = getConfiguredWindowStatus(config, ports.clock.now());
-  if (window.kind === 'closed')
-    throw createNextWindowPause(
-      `${consequence}: no maintenance window is open`,
-      `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-    );
+  const pause = findClosedWindowPause(consequence, config, ports.clock.now());
+  if (pause !== undefined) throw pause;
+}
+
+/** Returns the pause until the next maintenance window, or `undefined` if one is open at this wall-clock time. */
+export function findClosedWindowPause(consequence: string, config: Config, nowMs: number): PauseError | undefined {
+  const window = getConfiguredWindowStatus(config, nowMs);
+  if (window.kind !== 'closed') return undefined;
+  return createNextWindowPause(
+    `${consequence}: no maintenance window is open`,
+    `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
+  );
 }
 
 export function createNextWindowPause(headline: string, evidence: string): PauseError {

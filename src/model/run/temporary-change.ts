@@ -51,9 +51,10 @@ export type TemporaryChange =
   | NodeChangeBase<'proxlb'>
   /**
    * `precondition` says what the administrator must do before the maintenance may end, if ending it right away would endanger guests.
-   * `hasEnded` means that somebody else has ended the maintenance, although the run still needs it.
+   * `hasEnded` means that the maintenance has ended, although the run still needs it or has not verified its end. Somebody else has ended
+   * it, unless `isWithdrawn` says that the run has withdrawn its own request.
    */
-  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string; readonly hasEnded?: true })
+  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string; readonly hasEnded?: true; readonly isWithdrawn?: true })
   /** A systemd drop-in keeps the node's HA service from starting while the node is in HA maintenance. */
   | NodeChangeBase<'lrm-blocked'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
@@ -120,7 +121,11 @@ export type TemporaryChange =
       readonly hasFailedToOpen?: true;
     });
 
-/** Returns false for a change that somebody else has undone. */
+export function isHaMaintenanceWithdrawn(node: string, changes: readonly TemporaryChange[]): boolean {
+  return changes.some((change) => change.kind === 'ha-maintenance' && change.node === node && change.isWithdrawn === true);
+}
+
+/** Returns false for a change that somebody else has undone, or whose request was withdrawn. */
 export function isChangeInPlace(change: TemporaryChange): boolean {
   return change.kind !== 'ha-maintenance' || change.hasEnded !== true;
 }

@@ -42,6 +42,27 @@ test('waits for an unreachable Alertmanager, unless it may be one of the guests 
   assert.deepEqual(await judge(), ['alertmanager 10', undefined]);
 });
 
+test('waits for an Alertmanager that has answered since the last guest was shut down', async () => {
+  const { harness, alertmanager, find, judge } = await connect();
+  const vm = { vmid: 102, title: 'vm 102 (db)' };
+  const leaving = { type: 'guest.leaving', ...vm, kind: 'qemu', from: 'pve2', to: 'pve2', how: 'shutdown' } as const;
+  const arrived = { type: 'guest.arrived', ...vm, on: 'pve2', tookMs: 1 } as const;
+  const judgeAfterOutage = async () => {
+    alertmanager.goDown('stops');
+    const [, whileDown] = await judge();
+    alertmanager.start();
+    await harness.advance(180_000);
+    return whileDown;
+  };
+  await find(false);
+  await harness.record(leaving);
+  await find(true);
+  await harness.record(arrived);
+  assert.equal(await judgeAfterOutage(), undefined);
+  await find(true);
+  assert.equal(await judgeAfterOutage(), 'alertmanager 2');
+});
+
 const guest = { vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2' } as const;
 
 const silenced: readonly (readonly [subject: string, change: TemporaryChange, whileDown: string | undefined])[] = [

@@ -8,14 +8,23 @@ import type { GuestOperation, RunEvent, RunEventPayload } from '../../../model/r
 import { PauseError, toPauseReason, type PauseReasonTemplate } from '../../../model/run/pause.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
-import { getAttempts, isLost, type GuestAttempts, type GuestRef, type NamedGuest, type Situation, type StepMemory } from './situation.ts';
+import {
+  getAttempts,
+  isLost,
+  type DrainInterruption,
+  type GuestAttempts,
+  type GuestRef,
+  type NamedGuest,
+  type Situation,
+  type StepMemory,
+} from './situation.ts';
 
 export type GuestAction =
   /** Revises the plan if the drain would interrupt a guest that it does not name. This pauses a run that is bound to its plan. */
   | { readonly kind: 'admit-guests'; readonly cluster: ClusterState }
   /** Creates the guest's silences and runs its "before" hooks. If a hook has run, the whole observation is discarded. */
   | { readonly kind: 'begin-disruption'; readonly guest: GuestFacts }
-  /** Leaves the decision open. It is made again once the operator's request has been read again. */
+  /** Leaves the decision open. It is made again once the operator's request and the alerts have been read again. */
   | { readonly kind: 'decide-again' }
   /** Journals an operation and starts its systemd unit. */
   | { readonly kind: 'start-operation'; readonly guest: GuestFacts; readonly how: GuestOperation; readonly to: string }
@@ -27,6 +36,8 @@ export type GuestAction =
   | { readonly kind: 'request-ha-move'; readonly guest: GuestRef; readonly to: string }
   | { readonly kind: 'request-ha-state'; readonly guest: GuestRef; readonly state: string }
   | { readonly kind: 'repeat-maintenance-request' | 'withdraw-maintenance-request'; readonly node: string }
+  /** Withdraws the request for HA maintenance if that is still in time. A failure is only logged, so that the run can pause or end. */
+  | { readonly kind: 'call-off-maintenance'; readonly node: string; readonly interruption: DrainInterruption }
   | { readonly kind: 'journal'; readonly event: RunEvent }
   | { readonly kind: 'save-log'; readonly move: GuestMove; readonly log: string }
   /** Reads the whole cluster state again. */

@@ -4,20 +4,23 @@ import { mayBeNameServer } from '../../../gates/name-servers.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
+import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
 import { decideFirst, end, startOperation, warn, type GuestDecision } from './actions.ts';
 import { watchForStall } from './drain-stall.ts';
 import { deriveGuestState, getOfflineMovePhase } from './guest-state.ts';
-import { describeActiveHaMoves, describePendingHaContainerStart } from './ha-evacuation.ts';
+import { describeActiveHaMoves, describePendingHaContainerStart, hasOwnHaMaintenance, listActiveHaMoves } from './ha-evacuation.ts';
 import { continueOfflineMoves, listGuestsDownMidMove, type GuestMidMove } from './offline-move.ts';
 import { findStorageServer, isWithinGracePeriod } from './open-shutdown.ts';
-import { isLost, isUp, listAwaitedOperations, type Situation } from './situation.ts';
+import { isLost, isUp, listAwaitedOperations, type DrainInterruption, type Situation } from './situation.ts';
 
 /** Returns `undefined` if the drain may continue. */
 export function decideDrainWindDown(step: DrainStep, situation: Situation): GuestDecision | undefined {
   const { pause } = situation.memory;
   const request = situation.observed.request();
   if (pause === undefined && request !== 'stop' && request !== 'pause') return undefined;
+  const withdrawal = callOffMaintenance(step, request === 'stop' ? 'cancel' : 'pause', situation);
+  if (withdrawal !== undefined) return withdrawal;
   const why = pause?.reason.headline ?? `asked to ${request}`;
   // A pause may last for days and a migration for an hour, so the moves of guests that are down are completed first.
   // A cancellation starts them later, except for a name server, because the end of HA maintenance may have to wait for that.
@@ -30,6 +33,17 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   if (unfinished !== undefined) return unfinished;
   if (request === 'stop') return end({ kind: 'error', error: new CancelRequestedError(`asked to stop in ${step.id}`) });
   return end({ kind: 'error', error: pause ?? createRequestedPause(step, situation) });
+}
+
+/** This comes before any wait, because the HA manager would meanwhile act on the request. */
+function callOffMaintenance({ node }: DrainStep, interruption: DrainInterruption, { run, memory }: Situation): GuestDecision | undefined {
+  if (!hasOwnHaMaintenance(node, run) || memory.withdrawnFor === interruption) return undefined;
+  return {
+    actions: [
+      { kind: 'remember', update: { withdrawnFor: interruption } },
+      { kind: 'call-off-maintenance', node, interruption },
+    ],
+  };
 }
 
 function waitForOperations({ node }: DrainStep, why: string, situation: Situation): GuestDecision | undefined {
@@ -87,5 +101,10 @@ function createRequestedPause({ node }: DrainStep, situation: Situation): PauseE
 /** Describes the moves that the HA manager is still working on, because one of them may keep a container down while the run is paused. */
 export function describeHaActivity(node: string, situation: Situation): string | undefined {
   if (!isHaInUse(situation.cachedCluster)) return undefined;
-  return describeActiveHaMoves(node, situation.observed.cluster()) ?? describePendingHaContainerStart(node, situation);
+  const listed = situation.observed.cluster();
+  // After a withdrawal, the services that run on the node have no reason to leave it.
+  const staysPut =
+    isHaMaintenanceWithdrawn(node, situation.run.temporaryChanges) &&
+    listActiveHaMoves(node, listed).every(({ state }) => state === 'started');
+  return (staysPut ? undefined : describeActiveHaMoves(node, listed)) ?? describePendingHaContainerStart(node, situation);
 }

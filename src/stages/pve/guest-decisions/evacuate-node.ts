@@ -7,6 +7,7 @@ import { countFreeMigrationSlots } from '../placement/concurrency.ts';
 import { act, decideFirst, end, requestPause, type GuestDecision, type WaitingOutcome } from './actions.ts';
 import { findReasonToGiveUp, hasExtraTime } from './after-drain-operation.ts';
 import { decideCapacityMove, decideDeparture, listReadyCapacityMoves } from './departure.ts';
+import { pauseIfWindowClosed, waitForAlerts } from './drain-conditions.ts';
 import { watchForStall } from './drain-stall.ts';
 import {
   describeAutostart,
@@ -20,6 +21,7 @@ import {
   describeActiveHaMoves,
   describePendingHaMaintenance,
   findHaNode,
+  isMaintenanceRequestUnread,
   listActiveHaMoves,
   mustWatchServers,
   watchHaMaintenance,
@@ -49,6 +51,7 @@ export function decideEvacuation(step: DrainStep, situation: Situation): GuestDe
   return (
     act(recordGuestsLeftOnNode(node, listed, situation)) ??
     finishIfEmpty(drain, situation) ??
+    pauseIfWindowClosed(step, situation) ??
     watchHaMaintenance(step, situation) ??
     (situation.isEnding ? waitForEnd(drain) : startNextOperation(drain, situation))
   );
@@ -100,6 +103,9 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const hasFreeSlot = countFreeMigrationSlots(node, operations, cluster, config.limits) > down.length;
   // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
   const capacityMoves = listReadyCapacityMoves(node, situation);
+  const mayBegin = (hasFreeSlot && queued.length + capacityMoves.length > 0) || isMaintenanceRequestUnread(node, situation);
+  const hold = mayBegin || situation.memory.alertHold !== undefined ? waitForAlerts(step, situation) : undefined;
+  if (hold !== undefined) return hold;
   const freeing = hasFreeSlot ? decideFirst(capacityMoves, (move) => decideCapacityMove(move, node, cluster, situation)) : undefined;
   if (freeing !== undefined) return freeing;
   const waitsForCapacity = capacityMoves.length > 0 || operations.some(({ from, to }) => from !== to && from !== node && to !== node);

@@ -10,7 +10,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { explainWhyNotInHaMaintenance, hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { once, requestPause, warn, type GuestAction, type GuestDecision } from './actions.ts';
-import type { Situation } from './situation.ts';
+import type { DrainInterruption, Situation } from './situation.ts';
 import { areHaServicesRecorded, getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 /** Builds the result of a drain or return, which journals where each HA guest of the node is now. */
@@ -30,7 +30,10 @@ export function hasOwnHaMaintenance(node: string, { temporaryChanges }: Pick<Run
   return temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
 }
 
-export function findHaNode(node: string, { ha }: ClusterState): Extract<HaFacts, { kind: 'used' }>['nodes'][string] | undefined {
+export function findHaNode(
+  node: string,
+  { ha }: Pick<ClusterState, 'ha'>,
+): Extract<HaFacts, { kind: 'used' }>['nodes'][string] | undefined {
   return ha.known && ha.value.kind === 'used' ? ha.value.nodes[node] : undefined;
 }
 
@@ -42,8 +45,17 @@ export function describePendingHaMaintenance(node: string, { run, observed }: Si
 }
 
 /** Returns true if the HA manager has not read the run's request for maintenance yet, or if the request was dropped or withdrawn. */
-function isMaintenanceRequestUnread(node: string, { run, observed }: Situation): boolean {
+export function isMaintenanceRequestUnread(node: string, { run, observed }: Situation): boolean {
   return hasOwnHaMaintenance(node, run) && hasHaMaintenanceEnded(node, observed.cluster().cluster.ha);
+}
+
+/**
+ * Returns whether withdrawing the request can still spare the node's HA guests. The HA manager moves all of them once the node is in
+ * maintenance, about 20 s after it has read the request. A withdrawal in between may come too late, and the guests then move away and back.
+ * A cancellation would bring them back anyway, but a paused node may stay in maintenance, so a pause does not take that risk.
+ */
+export function isWithdrawalInTime(node: string, interruption: DrainInterruption, ha: ClusterState['ha']): boolean {
+  return interruption === 'cancel' ? findHaNode(node, { ha })?.state === 'online' : hasHaMaintenanceEnded(node, ha);
 }
 
 /** Returns true while an unread request would restart an idle server. No cluster file changes when a client begins to use that server. */
@@ -51,11 +63,12 @@ export function mustWatchServers(node: string, situation: Situation): boolean {
   return isMaintenanceRequestUnread(node, situation) && situation.observed.maintenanceGate(node)?.kind === 'proceed';
 }
 
-/** An unread request stands only while the disruption gate agrees. */
+/** An unread request stands only while the disruption gate agrees, and is not repeated while an alert fires. */
 function reviewMaintenanceRequest(node: string, situation: Situation): readonly GuestAction[] {
   const { maintenanceHold } = situation.memory;
   const verdict = situation.observed.maintenanceGate(node);
   if (verdict === undefined || verdict.kind === 'proceed') {
+    if (situation.observed.alert(node) !== undefined) return [];
     const repeat = { kind: 'repeat-maintenance-request', node } as const;
     if (maintenanceHold?.why === undefined) return [repeat];
     return [repeat, { kind: 'remember', update: { maintenanceHold: { atMs: situation.nowMs } } }];

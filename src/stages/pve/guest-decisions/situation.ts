@@ -4,6 +4,7 @@ import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/p
 import type { Config } from '../../../config/sections/top-level.ts';
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
+import type { Obstacle } from '../../../engine/safety/obstacles.ts';
 import type { MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -32,6 +33,8 @@ export interface NamedGuest extends GuestRef {
 export interface Observation {
   /** The operator's request to pause or cancel. */
   request(): Exclude<ControlRequest, 'cancel'> | 'nothing';
+  /** The alert that holds back the work on the node, or the reason why Alertmanager cannot rule one out. */
+  alert(node: string): Obstacle | undefined;
   /** Whether anything may have changed since the guests were last listed. */
   hasNews(): boolean;
   /** All guests, with a status that may be ten seconds old. */
@@ -134,6 +137,8 @@ export interface FailedGuestOperation {
   readonly stoppedOn?: string;
 }
 
+export type DrainInterruption = 'pause' | 'cancel';
+
 /** What the current attempt of a step keeps in memory. All times are monotonic. */
 export interface StepMemory {
   readonly beganAtMs: number;
@@ -144,9 +149,13 @@ export interface StepMemory {
   readonly pause?: PauseError;
   readonly hasWarnedOfPause?: true;
   /** The guests that a drain was waiting for, and when it last looked for a reason. */
-  readonly stall?: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean };
-  /** When the gate last objected to HA maintenance. `why` is set while it still does. */
+  readonly stall?: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean } | undefined;
+  /** When the gate or an alert last held HA maintenance back. `why` is set while the gate still does. */
   readonly maintenanceHold?: { readonly atMs: number; readonly why?: string };
+  /** Set while a drain waits for an alert to clear. */
+  readonly alertHold?: { readonly sinceMs: number; readonly warning: string } | undefined;
+  /** Why a drain that is winding down has last tried to withdraw its request for HA maintenance. */
+  readonly withdrawnFor?: DrainInterruption;
   readonly haProgress?: HaSettleProgress;
   readonly clusterReadAtMs?: number;
 }

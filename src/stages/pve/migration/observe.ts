@@ -16,6 +16,7 @@ import { haResourcesQuery } from '../../../clients/proxmox/ha-manager.ts';
 import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import { getHostShell, getLocalShell } from '../../../engine/run-context.ts';
+import { areGuestsDownForNode, findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
 import { UnreadableStateError, isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { getHaServiceId } from '../../../model/guests/guest.ts';
 import { hasSystemdJobJustEnded, maxJobLogLines, readSystemdJobState } from '../../debian/systemd-job.ts';
@@ -67,6 +68,7 @@ function createReaders(round: Round): FactReaders {
     Promise.reject(new Error('internal error: this step cannot read a fact that its goal needs'));
   return {
     request: () => context.readControlRequest(),
+    alert: (node) => findAlertObstacle(areGuestsDownForNode(node, context), context),
     hasNews: () => listGuestsIfDue(round),
     cluster: () => refreshClusterState(context),
     locatedCluster: (_node, cluster, running) => withCurrentStorageServers(cluster, running, context),

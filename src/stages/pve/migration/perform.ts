@@ -25,7 +25,7 @@ import { getOperationKey, getOperationUnit } from '../guest-decisions/operation-
 import { getAttempts, getGuestLogName, type GuestRef } from '../guest-decisions/situation.ts';
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import { getOperationWatch } from './operation-watch.ts';
-import { discardObservation, saveGuestLog, type Round } from './session.ts';
+import { discardObservation, forgetFacts, saveGuestLog, type Round } from './session.ts';
 
 /** How long a guest gets to shut down. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
@@ -41,7 +41,7 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       return hasHookRun ? discardObservation(round) : undefined;
     }
     case 'decide-again':
-      return void facts.delete(getFactKey('request'));
+      return forgetFacts(['request', 'alert'], round);
     case 'start-operation':
       decided.add(getOperationKey(action.guest.vmid));
       return startGuestOperation(action.guest, action.how, action.to, context);
@@ -64,6 +64,8 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       return session.options.repeatMaintenanceRequest?.(action.node, context);
     case 'withdraw-maintenance-request':
       return session.options.withdrawMaintenanceRequest?.(action.node, context);
+    case 'call-off-maintenance':
+      return session.options.callOffMaintenance?.(action.node, action.interruption, context);
     case 'journal':
       return context.record(action.event);
     case 'save-log':

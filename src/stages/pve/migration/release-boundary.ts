@@ -67,6 +67,12 @@ export function isHeldInHaMaintenance(node: string, cluster: ClusterState, conte
   return maintenance !== undefined && listForbiddenHaFailbacks(maintenance, cluster).length > 0;
 }
 
+/** Returns whether the node's guests could not come back if its HA maintenance moved them, because another node has a newer release. */
+export function mayFailbackCrossReleases(node: string, context: RunContext): boolean {
+  const maintenance = findOwnMaintenance(node, context, true);
+  return maintenance !== undefined && mayHaFailbackBeForbidden(maintenance, context.getClusterState());
+}
+
 function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: boolean): NodeInMaintenance | undefined {
   const { temporaryChanges, waves, manualNode } = context.state();
   if (!temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;

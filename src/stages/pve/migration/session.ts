@@ -10,7 +10,7 @@ import { initialGuestPollState, type GuestPollState } from '../discovery/polling
 import type { RefreshedClusterState } from '../discovery/refresh.ts';
 import type { WaitingOutcome } from '../guest-decisions/actions.ts';
 import { createObservation, getFactKey, type FactName } from '../guest-decisions/observation.ts';
-import type { Observation, Situation, StepMemory } from '../guest-decisions/situation.ts';
+import type { DrainInterruption, Observation, Situation, StepMemory } from '../guest-decisions/situation.ts';
 
 /** Reads one fact. */
 export type FactReaders = { readonly [K in FactName]: (...args: Parameters<Observation[K]>) => Promise<ReturnType<Observation[K]>> };
@@ -25,6 +25,7 @@ export interface SessionOptions {
   admitGuests?(cluster: ClusterState): Promise<void>;
   repeatMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
   withdrawMaintenanceRequest?(node: string, context: RunContext): Promise<void>;
+  callOffMaintenance?(node: string, interruption: DrainInterruption, context: RunContext): Promise<void>;
 }
 
 export interface Session {
@@ -58,6 +59,10 @@ export function createSession(context: RunContext, options: SessionOptions = {})
 
 export function beginRound(session: Session): Round {
   return { session, facts: new Map(), decided: new Set(), statusQueries: new Map() };
+}
+
+export function forgetFacts(names: readonly FactName[], { facts }: Round): void {
+  for (const key of facts.keys()) if (names.some((name) => key.startsWith(getFactKey(name)))) facts.delete(key);
 }
 
 /** Makes the round read all facts and list the guests again, because an action has taken a long time. */

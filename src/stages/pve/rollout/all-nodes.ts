@@ -3,6 +3,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
+import { callOffHaMaintenanceBeforeDrain } from '../steps/ha-maintenance.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
@@ -75,6 +76,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
     try {
       await (nodePlan.node === config.manualNode ? maintainNodeManually : patchSingleNode)(nodePlan.node, context, wasPaused);
     } catch (error) {
+      await callOffHaMaintenanceBeforeDrain(error, nodePlan.node, context);
       if (!(await tryAbandonNode(error, nodePlan.node, context))) throw await learnFromError(error, nodePlan.node, context);
     }
     await endNodeDisruptions(nodePlan.node, context);

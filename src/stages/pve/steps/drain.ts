@@ -18,7 +18,12 @@ import {
   prefetchMigrationPreconditions,
 } from '../migration/precondition-cache.ts';
 import { beginRound, createSession, type Session } from '../migration/session.ts';
-import { assessPendingHaMaintenance, repeatHaMaintenanceRequest, withdrawHaMaintenanceRequest } from './ha-maintenance.ts';
+import {
+  assessPendingHaMaintenance,
+  callOffHaMaintenance,
+  repeatHaMaintenanceRequest,
+  withdrawHaMaintenanceRequest,
+} from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from './wait-for-checks.ts';
 
 const maxStateAgeMs = 60_000;
@@ -91,6 +96,7 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
     admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
+    callOffMaintenance: callOffHaMaintenance,
     readers: {
       maintenanceGate: (node) => assessPendingHaMaintenance(node, context),
       migrationBlockers: (guest, cluster) => getMigrationBlockersByNode(guest, cluster, preconditions),

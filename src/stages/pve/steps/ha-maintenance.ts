@@ -9,6 +9,8 @@ import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
 import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { catchTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
@@ -19,14 +21,15 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
-import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease } from '../migration/release-boundary.ts';
+import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease, mayFailbackCrossReleases } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
 import { mayBeMissingQuorumVotes, repeatNodeChecks, waitForOtherNodes } from './wait-for-checks.ts';
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 import { identifyGuest } from '../guest-decisions/actions.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
-import { hasOwnHaMaintenance } from '../guest-decisions/ha-evacuation.ts';
+import { hasOwnHaMaintenance, isWithdrawalInTime } from '../guest-decisions/ha-evacuation.ts';
+import type { DrainInterruption } from '../guest-decisions/situation.ts';
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
@@ -149,7 +152,10 @@ async function sendMaintenanceRequest(node: string, wanted: 'enable' | 'disable'
 const maintenanceRetryMs = 60_000;
 
 export async function repeatHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
-  if (!wasRequestedWithin(node, maintenanceRetryMs, context)) await sendMaintenanceRequest(node, 'enable', context);
+  if (wasRequestedWithin(node, maintenanceRetryMs, context)) return;
+  if (isHaMaintenanceWithdrawn(node, context.state().temporaryChanges))
+    await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node } });
+  await sendMaintenanceRequest(node, 'enable', context);
 }
 
 function wasRequestedWithin(node: string, ms: number, context: RunContext): boolean {
@@ -160,6 +166,33 @@ function wasRequestedWithin(node: string, ms: number, context: RunContext): bool
 /** The HA manager reads its whole queue in one round, so a request that it has not read yet is cancelled without any effect. */
 export async function withdrawHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
   if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable') await sendMaintenanceRequest(node, 'disable', context);
+}
+
+/** Withdraws the request for maintenance because the run is pausing or cancelled, unless it is too late for that. */
+export async function callOffHaMaintenance(node: string, interruption: DrainInterruption, context: RunContext): Promise<void> {
+  if (!hasOwnHaMaintenance(node, context.state()) || mayFailbackCrossReleases(node, context)) return;
+  const error = await catchTransientError(async () => {
+    if (!isWithdrawalInTime(node, interruption, knownValue(await readHaStatus(context)))) return;
+    await withdrawHaMaintenanceRequest(node, context);
+    if (!isHaMaintenanceWithdrawn(node, context.state().temporaryChanges))
+      await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, hasEnded: true, isWithdrawn: true } });
+  });
+  if (error === undefined) return;
+  await context.record({
+    type: 'warned',
+    subject: node,
+    headline: `cannot withdraw the request for HA maintenance, so the HA manager may still move guests off ${node} (${error.message})`,
+    advice: `to withdraw it yourself: ha-manager crm-command node-maintenance disable ${node}`,
+  });
+}
+
+/**
+ * Withdraws the request if an operator has paused the run between that request and the drain. A drain that has begun withdraws it itself,
+ * and any other pause or a cancellation ends the maintenance with a step.
+ */
+export async function callOffHaMaintenanceBeforeDrain(error: unknown, node: string, context: RunContext): Promise<void> {
+  const isDrainDue = context.state().steps.get(buildNodeStepId(node, 'drain'))?.status === 'waiting';
+  if (error instanceof PauseError && error.code === 'asked' && isDrainDue) await callOffHaMaintenance(node, 'pause', context);
 }
 
 /** A working HA master reads a request within this time, which is before a withdrawal could reach it. */

@@ -22,7 +22,7 @@ export interface SituationInput extends Partial<Pick<Situation, 'cachedCluster' 
   readonly cluster?: ClusterState;
   /** The keys of a configuration file. */
   readonly config?: unknown;
-  /** A decision that asks for any other fact than these, the cluster, the request and the log files fails the test. */
+  /** A decision that asks for any other fact than these, the cluster, the request, the alerts and the log files fails the test. */
   readonly facts?: Partial<Observation>;
   readonly memory?: Partial<Omit<StepMemory, 'guests'>>;
   readonly attempts?: Readonly<Record<number, Partial<GuestAttempts>>>;
@@ -40,6 +40,7 @@ export function buildSituation(input: SituationInput = {}): Situation {
   assert.ok(run !== undefined);
   const facts: Partial<Observation> = {
     request: () => 'nothing',
+    alert: () => undefined,
     hasNews: () => true,
     cluster: () => ({ cluster, guests: valueOrDefault(cluster.guests, []), booted: new Set() }),
     locatedCluster: () => cluster,

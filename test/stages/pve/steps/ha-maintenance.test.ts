@@ -4,6 +4,7 @@ import { StepNotAllowedError } from '../../../../src/engine/steps/transient-erro
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import {
   assessPendingHaMaintenance,
+  callOffHaMaintenance,
   haMaintenanceOffHandler,
   haMaintenanceOnHandler,
   repeatHaMaintenanceRequest,
@@ -274,4 +275,46 @@ test('counts a backup server as disrupted if the end of maintenance would move i
   await harness.advance(120_000);
   const dependencies = await harness.drive(Promise.resolve(haMaintenanceOffHandler.dependencies?.(off, {}, harness.context)));
   assert.match(JSON.stringify(dependencies), /"kind":"backup-server"/);
+});
+
+async function callOff(interruption: 'pause' | 'cancel', afterMs: number, yaml = haVm): Promise<EngineHarness> {
+  const harness = await EngineHarness.fromScenario(yaml);
+  await enable(harness);
+  await harness.advance(afterMs);
+  await harness.drive(callOffHaMaintenance('pve2', interruption, harness.context));
+  return harness;
+}
+
+for (const [interruption, moment, afterMs, expected] of [
+  ['pause', 'before the HA manager has read it', 0, ['enable pve2', 'disable pve2']],
+  ['pause', 'once the HA manager has read it', 20_000, ['enable pve2']],
+  ['cancel', 'once the HA manager has read it', 20_000, ['enable pve2', 'disable pve2']],
+  ['cancel', 'once the node is in maintenance', 60_000, ['enable pve2']],
+] as const)
+  test(`a ${interruption} ${expected.length === 2 ? 'withdraws' : 'keeps'} the request ${moment}`, async () => {
+    assert.deepEqual(listRequests(await callOff(interruption, afterMs)), expected);
+  });
+
+test('lists a withdrawn maintenance again once it is requested again', async () => {
+  const harness = await callOff('pause', 0);
+  assert.deepEqual(harness.context.state().temporaryChanges, [{ ...maintenance, hasEnded: true, isWithdrawn: true }]);
+  await harness.drive(repeatHaMaintenanceRequest('pve2', harness.context));
+  assert.deepEqual(harness.context.state().temporaryChanges, [maintenance]);
+});
+
+test('keeps the request if the guests could not come back from a newer release', async () => {
+  const harness = await EngineHarness.fromScenario(`${haVm}\nnodes: { pve2: { pve: 8 } }`);
+  await harness.drive(harness.context.record({ type: 'change.made', change: maintenance }));
+  await harness.drive(callOffHaMaintenance('pve2', 'cancel', harness.context));
+  assert.deepEqual(listRequests(harness), []);
+});
+
+test('warns if the withdrawal fails, and still lists the maintenance', async () => {
+  const harness = await EngineHarness.fromScenario(haVm);
+  await enable(harness);
+  harness.faults.arm({ command: 'node-maintenance disable', does: { kind: 'exits', exitCode: 255, stdout: '', stderr: 'no quorum!' } });
+  await harness.drive(callOffHaMaintenance('pve2', 'cancel', harness.context));
+  const { temporaryChanges, warnings } = harness.context.state();
+  assert.deepEqual(temporaryChanges, [maintenance]);
+  assert.match(warnings.at(-1)?.headline ?? '', /^cannot withdraw the request for HA maintenance.* off pve2 .*no quorum/);
 });
