@@ -87,6 +87,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   ],
   canaries: [{ scenario: 'canary-is-stopped', accept: ['cluster/canary/qemu'] }],
   'new-kernel': [{ scenario: 'kernel-that-cannot-be-tried-blocks', setting: 'new_kernel: try' }],
+  'node-health': { repair: 'Repair the node' },
   'replaced-programs': 'never blocks',
   'root-space': [{ scenario: { config: { limits: { root_used_percent: 1 } } }, setting: 'limits.root_used_percent: 95', isOwnValue: true }],
   'boot-space': [

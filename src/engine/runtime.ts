@@ -273,8 +273,8 @@ export interface NodePatchStage {
   withStartedGuests(cluster: ClusterState, context: RunContext): Promise<ClusterState>;
   /** Reads where the guests are at the end of the run. Returns `undefined` if no node was changed. */
   readFinalGuestState(context: RunContext): Promise<PostRunGuestCheck | undefined>;
-  /** Compares the kernel logs of the rebooted nodes once more, when the run ends. */
-  listFinalKernelProblems(context: RunContext): Promise<readonly HealthProblem[]>;
+  /** Compares the patched nodes with their baselines once more, when the run ends. */
+  listFinalNodeProblems(context: RunContext): Promise<readonly HealthProblem[]>;
   /**
    * Journals what the HA manager has done at the run's request and no step has seen, and whether somebody has ended the run's HA maintenance.
    *
@@ -283,8 +283,6 @@ export interface NodePatchStage {
   recordHaActivity(context: RunContext, awaitsReturn?: boolean): Promise<void>;
   /** Lists the guests that the HA manager has given up, when a run is cancelled. */
   listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
-  /** Lists the Ceph daemons that patched nodes have lost by the end of the run. */
-  listFinalCephProblems(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */
   readVotes(context: RunContext): Promise<QuorumVotes | undefined>;
   /** Returns the steps that revert these temporary changes, in execution order. */

@@ -1,14 +1,24 @@
-/** Decides which kernels have failed on a node, so that no node may boot them without a decision. */
+/**
+ * Decides which kernels have failed on a node, so that no node may boot them without a decision. A kernel fails if the node does not boot
+ * it or leaves it again, or by the verdict on the node's health.
+ */
 import type { Config } from '../config/schema.ts';
+import type { NodeProblem } from '../model/cluster/node-health.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { KernelFailure, KernelRecord } from '../model/cluster/update-trials.ts';
 import { compareVersions } from '../model/packages/version.ts';
+import type { WatchedNode } from './watched-nodes.ts';
 
-export interface SuspectKernel extends KernelFailure, Pick<KernelRecord, 'node' | 'kernel' | 'companions'> {}
+export interface SuspectKernel extends KernelFailure, Pick<KernelRecord, 'node' | 'kernel' | 'companions'> {
+  /** Set if the node's health could not be read. */
+  readonly isUnknown?: true;
+}
 
 export interface KernelSituation {
   readonly records: readonly KernelRecord[];
   readonly nodes: readonly Pick<NodeFacts, 'name' | 'host'>[];
+  /** The verdicts on the nodes that run a recorded kernel. */
+  readonly watched?: readonly WatchedNode[];
   readonly config: Pick<Config, 'kernel_errors'>;
   /** The current run. An outage counts against a verified kernel only during the run that booted it. */
   readonly run?: string | undefined;
@@ -17,13 +27,15 @@ export interface KernelSituation {
 }
 
 /** Lists the recorded failures, and those that the present state of the nodes shows. */
-export function listSuspectKernels({ records, nodes, config, run, nodeInTurn }: KernelSituation): readonly SuspectKernel[] {
+export function listSuspectKernels({ records, nodes, watched = [], config, run, nodeInTurn }: KernelSituation): readonly SuspectKernel[] {
   const recorded = records.flatMap((record) => {
     const { node, kernel, companions } = record;
     const host = nodes.find(({ name }) => name === node)?.host;
     const isJudged = host !== undefined && (node !== nodeInTurn || record.run !== run);
     const stored = record.failure?.cause === 'errors' && config.kernel_errors === 'warn' ? undefined : record.failure;
-    const failure = stored ?? (isJudged ? observeFailure(record, host, record.run === run) : undefined);
+    const problems = watched.find((other) => other.record === record)?.verdict.problems ?? [];
+    const isThisRun = record.run === run;
+    const failure = stored ?? (isJudged ? (observeFailure(record, host, isThisRun) ?? toFailure(problems, isThisRun)) : undefined);
     return failure === undefined ? [] : [{ node, kernel, companions, ...failure }];
   });
   const unrecorded = nodes.flatMap(({ name: node, host }) => {
@@ -37,19 +49,27 @@ export function listSuspectKernels({ records, nodes, config, run, nodeInTurn }: 
 }
 
 function observeFailure({ kernel, stage, bootId }: KernelRecord, host: NodeFacts['host'], isThisRun: boolean): KernelFailure | undefined {
-  const isWatched = stage === 'verified' && isThisRun;
   if (!host.answered) {
     if (stage === 'rebooting') return { cause: 'no-return', detail: 'it has not come back from its reboot' };
-    return isWatched ? { cause: 'went-down', detail: 'it has stopped answering' } : undefined;
+    return stage === 'verified' && isThisRun ? { cause: 'went-down', detail: 'it has stopped answering' } : undefined;
   }
   const pin = findPinBelow(kernel, host);
   const { facts } = host;
   if (pin !== undefined || !facts.bootId.known || facts.bootId.value === bootId || !facts.kernel.known) return pin;
-  if (isWatched) return { cause: 'went-down', detail: 'it has restarted since' };
   const { running } = facts.kernel.value;
   return stage === 'rebooting' && compareVersions(running, kernel) < 0
     ? { cause: 'fell-back', detail: `it came back on kernel ${running}` }
     : undefined;
+}
+
+/** The run that has patched the node waits and pauses for its other problems itself, where each can be accepted on its own. */
+function toFailure(all: readonly NodeProblem[], isThisRun: boolean): Omit<SuspectKernel, 'node' | 'kernel' | 'companions'> | undefined {
+  const problems = all.filter(({ area }) => !isThisRun || area === 'boot');
+  if (problems.length === 0) return undefined;
+  const detail = problems.map(({ headline }) => headline).join('; ');
+  if (problems.some(({ area }) => area === 'boot')) return { cause: 'went-down', detail };
+  if (problems.some(({ kernelErrors }) => kernelErrors !== undefined)) return { cause: 'errors', detail };
+  return { cause: 'unhealthy', detail, ...(problems.every(({ isUnknown }) => isUnknown) ? { isUnknown: true } : {}) };
 }
 
 function findPinBelow(kernel: string, host: Extract<NodeFacts['host'], { answered: true }>): KernelFailure | undefined {

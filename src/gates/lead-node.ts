@@ -1,6 +1,7 @@
 /**
  * Decides which kernels have proved themselves on the lead node. Some faults show only after days under load, so the other nodes take a
- * kernel only after the lead node has run that version for `lead_days` without a reboot or new kernel errors.
+ * kernel only after the lead node has run that version for `lead_days` without a reboot or new kernel errors. Any other damage that a run's
+ * kernel does to it is found by the verdict on its health, as on every node, and stops even a kernel that has passed.
  */
 import assert from 'node:assert/strict';
 import {
@@ -12,6 +13,7 @@ import {
   type LeadNodeStatus,
   type LeadNodeTrial,
 } from '../model/cluster/kernel-waits.ts';
+import { listNewKernelErrors } from '../model/cluster/kernel-messages.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { PackageChange, WithheldVersion } from '../model/packages/package-set.ts';
 import { compareVersions } from '../model/packages/version.ts';
@@ -69,7 +71,7 @@ export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, obse
   // Once every node has this kernel, its errors are no reason to withhold the next one.
   const accepted = !isAwaited || (uptimeMs < settlingMs && !hasRebooted) ? suspicious : [];
   const knownErrors = [...new Set([...earlier.knownErrors, ...accepted])];
-  const newErrors = [...new Set(suspicious)].filter((error) => !knownErrors.includes(error));
+  const newErrors = listNewKernelErrors(knownErrors, [...new Set(suspicious)]);
   const startUptimeMs = isSameBoot ? Math.min(earlier.startUptimeMs, uptimeMs) : 0;
   const days = Math.max(Math.floor((uptimeMs - startUptimeMs) / dayMs), findCleanDays(earlier, kernel));
   return {

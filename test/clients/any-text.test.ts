@@ -49,7 +49,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     (text) => [text],
   ),
   ...same(
-    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport didCommandFailBeforeTouchingGuest stripErrorPrefix maskNumbersInKernelMessage',
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport didCommandFailBeforeTouchingGuest stripErrorPrefix',
     (text) => [text],
   ),
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),

@@ -7,6 +7,7 @@ import {
   listSuspectKernels,
   type KernelSituation,
 } from '../../src/gates/failed-kernels.ts';
+import type { NodeProblem } from '../../src/model/cluster/node-health.ts';
 import type { HostFacts } from '../../src/model/cluster/node.ts';
 import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
@@ -54,8 +55,7 @@ const cases: readonly (readonly [string, Partial<KernelRecord>, ReturnType<typeo
   ['silence before a reboot', { stage: 'planned' }, silent, { run: 'first' }],
   ['silence later in the run', {}, silent, { run: 'first', nodeInTurn: 'pve2' }, 'went-down: it has stopped answering'],
   ['silence in a later run', {}, silent, { run: 'second' }],
-  ['a restart later in the run', {}, pve3(current, 'b'), { run: 'first' }, 'went-down: it has restarted since'],
-  ['a restart before a later run', {}, pve3(current, 'b'), { run: 'second' }],
+  ['a restart that the verdict does not hold against it', {}, pve3(current, 'b'), { run: 'first' }],
   ['an unreadable boot id', {}, pve3(current, 'b', undefined, { bootId: unread }), { run: 'first' }],
   ['an unreadable kernel', rebooting, pve3(old, 'b', undefined, { kernel: unread }), {}],
   ['a reboot that has not happened', rebooting, pve3(old, 'a'), {}],
@@ -82,6 +82,34 @@ for (const [title, changes, facts, situation, expected] of cases)
     assert.deepEqual(
       suspects.map((one) => `${one.node} ${one.kernel} ${one.cause}: ${one.detail}`),
       expected === undefined ? [] : [`pve3 6.17.4-2-pve ${expected}`],
+    );
+  });
+
+const crash: NodeProblem = { area: 'boot', headline: 'it has crashed' };
+const lostStorage: NodeProblem = { area: 'storage', headline: 'no storage' };
+const logged: NodeProblem = { area: 'kernel-log', headline: 'new errors', kernelErrors: ['Unit Hang'] };
+const unreadable: NodeProblem = { area: 'pool', headline: 'timeout', isUnknown: true };
+
+for (const [run, problems, expected] of [
+  ['first', [lostStorage, crash], 'went-down: it has crashed'],
+  ['first', [lostStorage, logged], undefined],
+  ['second', [logged, crash], 'went-down: new errors; it has crashed'],
+  ['second', [lostStorage, logged], 'errors: no storage; new errors'],
+  ['second', [lostStorage, unreadable], 'unhealthy: no storage; timeout'],
+  ['second', [unreadable], 'perhaps unhealthy: timeout'],
+] as const)
+  test(`concludes ${expected ?? 'nothing'} from a verdict in the ${run} run`, () => {
+    const watched = [{ record, verdict: { problems, warnings: [], accepted: [] } }];
+    const suspects = listSuspectKernels({
+      records: [record],
+      nodes: [pve3(current, 'a')],
+      watched,
+      config: { kernel_errors: 'pause' },
+      run,
+    });
+    assert.deepEqual(
+      suspects.map(({ cause, detail, isUnknown }) => `${isUnknown === true ? 'perhaps ' : ''}${cause}: ${detail}`),
+      expected === undefined ? [] : [expected],
     );
   });
 

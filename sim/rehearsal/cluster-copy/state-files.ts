@@ -1,9 +1,10 @@
 /** Copies what earlier runs have stored and what the checks read again: rejected versions, failed kernels and the waits for new ones. */
 import type { Config } from '../../../src/config/schema.ts';
 import type { LeadNodeRecord } from '../../../src/gates/lead-node.ts';
+import { describeBootFindings, judgeBootFindings } from '../../../src/model/cluster/boot-history.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import { updateTrialsPath } from '../../../src/model/cluster/update-trials.ts';
+import { updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
@@ -16,7 +17,8 @@ const dayMs = 86_400_000;
 
 export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, config: KernelWaitSettings): WorldSpec {
   const { updateTrials } = cluster;
-  const trials: readonly StateFile[] = updateTrials === undefined ? [] : [[updateTrialsPath, updateTrials.known ? updateTrials.value : {}]];
+  const trials: readonly StateFile[] =
+    updateTrials === undefined ? [] : [[updateTrialsPath, updateTrials.known ? copyTrials(updateTrials.value, cluster) : {}]];
   const records = [...trials, ...buildLeadNodeFiles(cluster, config)];
   const files = [...records, ...buildFirstSeenFiles(cluster, config)];
   // These records refer to the boot in which a kernel was tried.
@@ -27,6 +29,19 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
     ...buildRejectionSpecs(cluster),
     ...(files.length === 0 ? {} : { stateFiles: Object.fromEntries(files.map(([path, content]) => [path, JSON.stringify(content)])) }),
   };
+}
+
+/** A simulated node's journal begins with its current boot, so repeated crashes are copied as a recorded failure. */
+function copyTrials(trials: UpdateTrials, cluster: ClusterState): UpdateTrials {
+  const copyRecord = (record: KernelRecord): KernelRecord => {
+    const facts = findHostFacts(cluster, record.node);
+    if (facts?.kernel.known !== true || facts.kernel.value.running !== record.kernel) return record;
+    const boots = cluster.bootFindings?.[record.node];
+    const hasCrashed = boots !== undefined && judgeBootFindings(boots) === 'repeated';
+    const crashes = hasCrashed ? ({ cause: 'went-down', detail: describeBootFindings(boots) } as const) : undefined;
+    return { ...record, bootId: valueOrDefault(facts.bootId, record.bootId), failure: record.failure ?? crashes };
+  };
+  return { ...trials, kernels: trials.kernels.map(copyRecord) };
 }
 
 function findHostFacts({ nodes }: ClusterState, node: string | undefined): HostFacts | undefined {

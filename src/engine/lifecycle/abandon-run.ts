@@ -89,8 +89,8 @@ async function recordEndOfRun(
   ];
   await endAllDisruptions(context, 'cancelled');
   await runHooksAfterRun(cause.refused === undefined ? 'cancelled' : 'failed', context);
-  const [kernels] = await Promise.all([context.runtime.stages.nodes.listFinalKernelProblems(context), removeFinishedUnits(context)]);
-  const unhealthy = [...damaged, ...kernels];
+  const [nodes] = await Promise.all([context.runtime.stages.nodes.listFinalNodeProblems(context), removeFinishedUnits(context)]);
+  const unhealthy = [...damaged, ...nodes];
   for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });
   await context.record({
     type: 'run.abandoned',

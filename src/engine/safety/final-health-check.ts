@@ -21,19 +21,14 @@ export interface FinalHealthCheckResult {
 
 export async function checkFinalHealth(context: RunContext): Promise<FinalHealthCheckResult> {
   const { ports, stages } = context.runtime;
-  const beganMs = ports.clock.elapsed();
-  const listNodeProblems = async () =>
-    (await Promise.all([stages.nodes.listFinalKernelProblems(context), stages.nodes.listFinalCephProblems(context)])).flat();
-  const [observed, logged] = await Promise.all([stages.nodes.readFinalGuestState(context), listNodeProblems()]);
+  const [observed, logged] = await Promise.all([stages.nodes.readFinalGuestState(context), stages.nodes.listFinalNodeProblems(context)]);
   const observedAtMs = ports.clock.elapsed();
   const down = new Set(listDownNodesAndGuests(observed, context.state().temporaryChanges).map(({ subject }) => subject));
   const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
   const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs }, context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   const gone = listDownNodesAndGuests(after, context.state().temporaryChanges);
-  // What could not be read gets a second try.
-  const isSettled = logged.length === 0 && ports.clock.elapsed() - beganMs <= maxAgeMs;
-  const nodes = isSettled ? [] : await listNodeProblems();
+  const nodes = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.listFinalNodeProblems(context) : logged;
   const damaged = [...nodes.filter(({ subject }) => gone.every((other) => other.subject !== subject)), ...unresponsive];
   return {
     after: damaged.length === 0 ? after : { displacedGuests: [], oldQemu: [], ...after, unresponsive: damaged },

@@ -13,6 +13,7 @@ import type { TaskFacts } from './task.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { AlertmanagerFacts } from '../run/silence.ts';
 import type { RejectionList } from '../packages/rejection.ts';
+import type { BootFindings } from './boot-history.ts';
 import type { UpdateTrials } from './update-trials.ts';
 import type { KernelDecisions, LeadNodeTrial } from './kernel-waits.ts';
 
@@ -63,6 +64,8 @@ export interface ClusterState {
   readonly rejections?: RejectionList;
   /** How new kernels and canaries have fared in this and earlier runs. It is missing if nothing is recorded. */
   readonly updateTrials?: QueryResult<UpdateTrials>;
+  /** For each watched node that may have crashed on its new kernel, how its boots have ended. */
+  readonly bootFindings?: Readonly<Record<string, BootFindings>>;
   /** What was decided about new kernels when the pending updates were read. It is missing if there was nothing to decide. */
   readonly kernelDecisions?: KernelDecisions;
   readonly leadNodeTrial?: LeadNodeTrial;

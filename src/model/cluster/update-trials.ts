@@ -1,5 +1,7 @@
 /** What runs have learned about updates on the nodes that got them first. It outlives a run, so that a cancellation forgets nothing. */
 import type { CanaryRecord } from './canary-record.ts';
+import type { NodeHealthBaseline } from '../plan/step.ts';
+import type { QueryResult } from '../query-result.ts';
 
 export const updateTrialsPath = 'update-trials.json';
 
@@ -30,4 +32,13 @@ export interface KernelRecord {
   /** The firmware, microcode and driver packages that came with the kernel, each with its version. */
   readonly companions: readonly string[];
   readonly failure?: KernelFailure | undefined;
+  /** The node's state before the update. Only its latest record has one, and none that 0.5.0 has written. */
+  readonly baseline?: NodeHealthBaseline | undefined;
+  /** The node's problems that the administrator has accepted in that run. */
+  readonly acceptedIds?: readonly string[] | undefined;
+}
+
+/** Returns no records if the file cannot be read, which the check `failed-kernel` reports. */
+export function listKernelRecords({ updateTrials }: { readonly updateTrials?: QueryResult<UpdateTrials> }): readonly KernelRecord[] {
+  return updateTrials?.known === true ? updateTrials.value.kernels : [];
 }

@@ -248,6 +248,8 @@ export interface NodeHealthBaseline {
   readonly activeServices: readonly string[];
   readonly storages: readonly string[];
   readonly zfsPools?: readonly string[];
+  /** The pools that already lacked redundancy. It is missing if the node has no ZFS, and in the baselines of 0.5.0 and earlier. */
+  readonly degradedPools?: readonly string[];
   readonly redundantVolumes?: readonly VolumeBaseline[];
   readonly kernel?: string;
   readonly pveVersion?: string;

@@ -18,8 +18,7 @@ import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
-import { listFinalCephProblems } from './steps/late-ceph-failures.ts';
-import { listFinalKernelProblems } from './steps/kernel-errors.ts';
+import { listFinalNodeProblems } from './steps/patched-nodes.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
@@ -50,8 +49,7 @@ export const pveStage: NodePatchStage = {
   waitForGuestAutostart,
   withStartedGuests,
   readFinalGuestState: verifyGuestsAfterRun,
-  listFinalKernelProblems,
-  listFinalCephProblems,
+  listFinalNodeProblems,
   listFailedHaGuests,
   recordHaActivity,
   readVotes: readQuorumVotes,

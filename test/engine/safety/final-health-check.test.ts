@@ -142,10 +142,9 @@ function answerInTurn(...answers: (readonly HealthProblem[])[]): () => Promise<r
   return () => Promise.resolve(answers.shift() ?? []);
 }
 
-test('reports the kernel and Ceph problems that a second look confirms', async () => {
+test('reports the patched nodes that got worse', async () => {
   const lostOsd: HealthProblem = { subject: 'pve3', problem: 'osd.2 is down' };
-  const listFinalKernelProblems = answerInTurn([oops('pve1'), oops('pve2')], [oops('pve2')]);
-  const harness = await createRun({ nodes: { listFinalKernelProblems, listFinalCephProblems: answerInTurn([lostOsd], [lostOsd]) } });
+  const harness = await createRun({ nodes: { listFinalNodeProblems: answerInTurn([oops('pve2'), lostOsd]) } });
   assert.deepEqual(await listUnhealthy(harness), ['pve2: its kernel has logged an oops', 'pve3: osd.2 is down']);
 });
 
@@ -156,7 +155,7 @@ for (const [probeMs, unhealthy] of [
   test(`${unhealthy.length === 0 ? 'does not read' : 'reads'} clean kernel logs again after probes of ${probeMs} ms`, async () => {
     const harness = await createRun({
       probeMs,
-      nodes: { listFinalKernelProblems: answerInTurn([], [oops('pve2')]), listFinalCephProblems: answerInTurn() },
+      nodes: { listFinalNodeProblems: answerInTurn([], [oops('pve2')]) },
     });
     await harness.record(planned(['lamps', 'hall']), done('hall'));
     assert.deepEqual(await listUnhealthy(harness), unhealthy);
@@ -165,7 +164,7 @@ for (const [probeMs, unhealthy] of [
 test('reports a node that does not answer once, whatever else is wrong with it', async () => {
   const harness = await createRun({
     readings: [{ ...shopStopped, unreachableNodes: [{ node: 'pve3', why: 'no route' }] }],
-    nodes: { listFinalKernelProblems: () => Promise.resolve([oops('pve2'), oops('pve3')]) },
+    nodes: { listFinalNodeProblems: () => Promise.resolve([oops('pve2'), oops('pve3')]) },
   });
   assert.deepEqual(await listUnhealthy(harness), [
     'pve3: it does not answer',

@@ -94,7 +94,10 @@ do:
   - { when: +1m after run paused, node: pve3, does: power-cycles }
   - { when: +20m after run paused, person: resumes }
 expect: { run: paused, pause: check.blocked, nodes: { pve2: { reboots: 0 } } }`);
-  assert.equal(listPauses(result)[1]?.evidence, 'pve3: it has restarted since; suspect: kernel 6.17.4-2-pve');
+  assert.match(
+    listPauses(result)[1]?.evidence ?? '',
+    /^pve3: it has gone down once without a shutdown, .*; suspect: kernel 6\.17\.4-2-pve$/,
+  );
 });
 
 test('a pin between two runs keeps the kernel from a node that was on hold', async () => {

@@ -175,9 +175,15 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   'failed-kernel': {
     means:
-      'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, logged new kernel errors, went down again during the run, or was pinned to an older kernel afterwards.',
-    fix: 'To keep the kernel off all nodes, run `proxroll rollback NODE` for the node that failed, and for each node that has already installed it. If the kernel was not the cause, accept the finding with `--accept`.',
+      'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, was pinned to an older kernel afterwards, or [got worse](#node-health) on it.',
+    fix: 'To keep the kernel off all nodes, run `proxroll rollback NODE` for the node that failed, and for each node that has already installed it. If the kernel was not the cause, repair the node or accept the finding with `--accept`.',
     more: 'Neither `proxroll resume` nor `proxroll cancel` decides this, and the timer never does. A later kernel is not affected. The failures are recorded in `/var/lib/proxroll/update-trials.json` on the node that runs proxroll.',
+  },
+  'node-health': {
+    means:
+      'A patched node is worse than before its update, or cannot be checked. It has lost a service, storage, pool, interface, corosync link, storage path or Ceph daemon, has logged new kernel errors, or has crashed.',
+    fix: 'Repair the node. If its new kernel is the cause, run `proxroll rollback NODE`. To continue with the node as it is, accept the finding with `--accept`.',
+    more: 'The run that has patched the node pauses before the next one. Afterwards this is a warning until every node runs that kernel, and `failed-kernel` blocks the runs that would install it.',
   },
   'replaced-programs': {
     means:

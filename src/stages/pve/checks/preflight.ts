@@ -36,6 +36,7 @@ import { runCheckForDrain } from './drain-checks.ts';
 import { checkKernelPins } from './nodes/kernel-pin.ts';
 import { runCheckForRollback } from './rollback-checks.ts';
 import { checkFailedKernels } from './nodes/failed-kernels.ts';
+import { checkWatchedNodes } from './nodes/node-health.ts';
 import { checkCanaries } from './guests/canaries.ts';
 import { checkKernelSeries, checkLeadNode } from './nodes/kernel-waits.ts';
 
@@ -75,6 +76,7 @@ export const preflightChecks = [
   ['lead-node', checkLeadNode],
   ['kernel-pin', checkKernelPins],
   ['failed-kernel', checkFailedKernels],
+  ['node-health', checkWatchedNodes],
   ['replaced-programs', checkOutdatedProcesses],
   ['root-space', checkRootFileSystemSpace],
   ['boot-space', checkBootPartitionSpace],

@@ -35,6 +35,7 @@ import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.t
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { readRejections } from '../../../clients/proxmox/cluster/rejections.ts';
 import { readRecordedTrials } from './update-trials.ts';
+import { addBootFindings } from './node-health.ts';
 import { KernelWaits } from './kernel-waits.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
 
@@ -118,7 +119,7 @@ export async function discoverCluster(
     ...(await kernelWaits.summarize()),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const live = await addStatusOfIsolatedGuests(state, runtime);
+  const live = await addBootFindings(await addStatusOfIsolatedGuests(state, runtime), runtime.config, reachable);
   const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(withFixes, runtime, previous), runtime);
 }

@@ -1,5 +1,6 @@
 /** Selects facts about one node from the cluster state, such as its guests, its file systems and its baseline before a reboot. */
 import type { Config } from '../../../config/schema.ts';
+import { filterConfiguredInterfaces } from '../../../gates/node-health/network-areas.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
 import { mustEvacuateGuestBeforeReboot } from '../../../model/guests/evacuation-method.ts';
@@ -39,16 +40,6 @@ export function buildNodeHealthBaseline(name: string, cluster: ClusterState): No
       .filter((guest) => guest.ha === undefined && guest.config.known && guest.config.value.onBoot)
       .map(({ vmid }) => vmid),
   };
-}
-
-/**
- * Keeps only the interfaces that are in the node's network configuration. Other interfaces are not expected right after a reboot, because a
- * VPN or a container engine creates them later.
- */
-export function filterConfiguredInterfaces(links: readonly string[], configured: HostFacts['configuredLinks']): readonly string[] {
-  if (configured?.known !== true || configured.value.length === 0) return links;
-  const configuredNames = new Set(configured.value);
-  return links.filter((name) => configuredNames.has(name));
 }
 
 /** A node may take this long after booting to start its guests. No guest is reported as lost before then. */

@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { Config } from '../../../config/schema.ts';
 import { buildRedundancyBaseline } from '../../../gates/storage-redundancy.ts';
-import type { HostFacts } from '../../../model/cluster/node.ts';
+import { lacksOnlyRedundancy, type HostFacts } from '../../../model/cluster/node.ts';
 import type { RedundancySystem } from '../../../model/cluster/storage-redundancy.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -22,9 +22,15 @@ export async function readStorageRedundancyFacts(
   return systems.length === 0 ? {} : { redundancy: knownValue(await readRedundantStorages(node, systems)) };
 }
 
-export function buildStorageBaseline({ zfs, zfsPools, redundancy }: HostFacts): Pick<NodeHealthBaseline, 'zfsPools' | 'redundantVolumes'> {
+export function buildStorageBaseline({
+  zfs,
+  zfsPools,
+  redundancy,
+}: HostFacts): Pick<NodeHealthBaseline, 'zfsPools' | 'degradedPools' | 'redundantVolumes'> {
   const hasPools = !zfs.known || zfs.value.kind !== 'absent';
+  const unhealthy = zfs.known && zfs.value.kind === 'unhealthy' ? (zfs.value.pools ?? []) : [];
   return {
+    ...(hasPools && zfs.known ? { degradedPools: unhealthy.filter(lacksOnlyRedundancy).map(({ name }) => name) } : {}),
     ...(hasPools && zfsPools?.known === true ? { zfsPools: zfsPools.value } : {}),
     ...(redundancy?.known === true ? { redundantVolumes: buildRedundancyBaseline(redundancy.value) } : {}),
   };

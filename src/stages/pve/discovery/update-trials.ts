@@ -1,6 +1,8 @@
 /** Reads and writes the state file that records how new kernels and canary guests have fared. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { cephDaemonTypes } from '../../../model/cluster/ceph.ts';
+import { redundancySystems } from '../../../model/cluster/storage-redundancy.ts';
 import { kernelFailureCauses, noUpdateTrials, updateTrialsPath, type UpdateTrials } from '../../../model/cluster/update-trials.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StateStore } from '../../../ports/store.ts';
@@ -11,6 +13,26 @@ const maxRecords = 200;
 
 const nameSchema = z.string().regex(/^[\w.:+~-]{1,200}$/);
 const textSchema = z.string().max(2000);
+
+const namesSchema = z.array(z.string()).readonly();
+
+const baselineSchema = z.object({
+  bootId: z.string(),
+  failedUnits: namesSchema,
+  activeServices: namesSchema,
+  storages: namesSchema,
+  zfsPools: namesSchema.exactOptional(),
+  degradedPools: namesSchema.exactOptional(),
+  redundantVolumes: z.array(z.object({ system: z.enum(redundancySystems), name: z.string(), healthyMembers: z.int() })).exactOptional(),
+  kernel: z.string().exactOptional(),
+  pveVersion: z.string().exactOptional(),
+  links: namesSchema.exactOptional(),
+  corosyncLinks: namesSchema.exactOptional(),
+  kernelErrors: namesSchema.exactOptional(),
+  clockSynchronised: z.boolean().exactOptional(),
+  onBoot: z.array(z.int()).exactOptional(),
+  cephDaemons: z.array(z.object({ type: z.enum(cephDaemonTypes), id: z.string(), host: z.string() })).exactOptional(),
+});
 
 const updateTrialsSchema = z.object({
   kernels: z
@@ -23,6 +45,8 @@ const updateTrialsSchema = z.object({
         bootId: textSchema,
         companions: z.array(textSchema),
         failure: z.object({ cause: z.enum(kernelFailureCauses), detail: textSchema }).optional(),
+        baseline: baselineSchema.optional(),
+        acceptedIds: namesSchema.optional(),
       }),
     )
     .max(maxRecords),

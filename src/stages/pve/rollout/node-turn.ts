@@ -5,8 +5,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { type NodeHealthBaseline, type Step, buildNodeStepId } from '../../../model/plan/step.ts';
-import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
+import { type Step, buildNodeStepId } from '../../../model/plan/step.ts';
+import { listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
 import { buildNodePlan } from '../plan/plan.ts';
@@ -32,7 +32,7 @@ import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceFo
 import { verifyEarlierTurnsOrPause, waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
-import { recordTurnBaselines } from './turn-baselines.ts';
+import { addRecentKernelErrors, buildTurnBaseline, recordTurnBaselines } from './turn-baselines.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot } from './admit-turn.ts';
@@ -48,8 +48,6 @@ import { formatShortList } from '../../../model/text/format.ts';
 import { withdrawInheritedHaMaintenanceRequest } from '../steps/ha-maintenance.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
-import { waitForCephOfPatchedNodes } from '../steps/late-ceph-failures.ts';
-import { assertNoLateKernelErrors } from '../steps/kernel-errors.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
@@ -98,7 +96,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // The process may have died between the journal entry and the kernel's record.
   if (earlier !== undefined && goesDown)
-    await recordNewKernel(node, 'rebooting', getUpgradePackages(before, context), context.getClusterState(), context);
+    await recordNewKernel(node, 'rebooting', getUpgradePackages(before, context), before.before, context.getClusterState(), context);
   // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
   // problems.
   if (goesDown && mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
@@ -192,7 +190,6 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
 export async function waitForChecksAndAlerts(node: string, outer: RunContext): Promise<ClusterState> {
   const context = betweenMachines(outer);
   const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
-  if (await waitForCephOfPatchedNodes(node, cluster, context)) return waitForChecksAndAlerts(node, outer);
   if (await verifyEarlierTurnsOrPause(node, context)) return waitForChecksAndAlerts(node, outer);
   const findObstacle = async (): Promise<Obstacle | undefined> => {
     const obstacle = await findAlertObstacle(false, context);
@@ -207,7 +204,6 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   await assertEnoughTimeToPatchNode(node, context);
   await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForChecksAndAlerts(node, context);
-  await assertNoLateKernelErrors(node, cluster, context);
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertEnoughTimeToPatchNode(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
@@ -242,18 +238,10 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const restartedVmids = context.state().returned.map(({ change }) => change.vmid);
   const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
-  const earlier = config.rollback?.baseline;
-  const before = earlier === undefined ? buildNodeHealthBaseline(node, cluster) : addRecentKernelErrors(cluster, node, earlier);
+  const before = buildTurnBaseline(node, cluster, config);
   await probeCanaries(nodePlan, cluster, context);
   const wave: PlannedStepGroup = { wave: `before:${node}`, steps, before };
-  return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, cluster, context), recordWave(wave, context));
-}
-
-/** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
-function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeHealthBaseline): NodeHealthBaseline {
-  const { kernelErrors } = buildNodeHealthBaseline(node, cluster);
-  if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
-  return { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
+  return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, before, cluster, context), recordWave(wave, context));
 }
 
 async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
@@ -267,14 +255,8 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const shutDown = listGuestsToShutDown(node, cluster, config);
   const runningAgain = listGuestsToEvacuate(cluster, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
   const emptied = !wasEmptied ? 'no' : runningAgain.length === 0 ? 'yes' : 'and-used-again';
-  const planned = planStepsAfterUpgrade(
-    node,
-    cluster,
-    reasons,
-    emptied,
-    config,
-    before.before && addRecentKernelErrors(cluster, node, before.before),
-  );
+  const baseline = before.before && addRecentKernelErrors(cluster, node, before.before);
+  const planned = planStepsAfterUpgrade(node, cluster, reasons, emptied, config, baseline);
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
   // just booted and be about to start them.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
@@ -288,7 +270,10 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
     ...(isCephOutdated ? { hasOutdatedCeph: true } : {}),
   };
   const stage = reasons.length === 0 ? 'planned' : 'rebooting';
-  return recordTogether(recordNewKernel(node, stage, getUpgradePackages(before, context), cluster, context), recordWave(wave, context));
+  return recordTogether(
+    recordNewKernel(node, stage, getUpgradePackages(before, context), baseline, cluster, context),
+    recordWave(wave, context),
+  );
 }
 
 /** Writes a kernel's record beside a journal entry, because each write waits for the disk. Both have ended when this returns or throws. */

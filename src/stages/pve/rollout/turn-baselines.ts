@@ -1,21 +1,44 @@
-/** Takes the baselines of a node's turn: of the guests that it restarts or migrates, and of the storages that the node itself serves. */
+/** Takes the baselines of a node's turn: of the node, of the guests that it restarts or migrates, and of the storages that it serves. */
 import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
+import type { Config } from '../../../config/schema.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { recordGuestHealthBaselines, recordMigratedGuestBaselines, recordNodeBaseline } from '../../../engine/safety/recovery-gate.ts';
 import { retryTransientErrors } from '../../../engine/steps/retry.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { isIpAddress, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
 import { listRestartedGuests } from '../../../gates/disrupted-machines.ts';
+import { buildRollbackBaseline } from '../../../gates/rollback-baseline.ts';
+import { judgeNodeByRecord } from '../../../gates/watched-nodes.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { listKernelRecords, type KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { isKnownToBeRunning } from '../../../model/guests/guest.ts';
-import type { Step } from '../../../model/plan/step.ts';
+import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
+import { buildNodeHealthBaseline } from '../discovery/node-selectors.ts';
 
 const timeoutMs = 2 * 60_000;
+
+/** Returns what must work on the node after its turn. After a rollback, that includes what the bad update has broken. */
+export function buildTurnBaseline(node: string, cluster: ClusterState, config: Config): NodeHealthBaseline {
+  const { rollback } = config;
+  if (rollback?.baseline !== undefined) return addRecentKernelErrors(cluster, node, rollback.baseline);
+  const now = buildNodeHealthBaseline(node, cluster);
+  const isTakenBack = (record: KernelRecord) => record.node === node && rollback?.kind === 'kernel' && record.kernel === rollback.from;
+  const record = listKernelRecords(cluster).find(isTakenBack);
+  if (record?.baseline === undefined) return now;
+  return buildRollbackBaseline(now, record.baseline, judgeNodeByRecord(getNodeOrThrow(cluster, node), record, cluster, config));
+}
+
+/** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
+export function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeHealthBaseline): NodeHealthBaseline {
+  const { kernelErrors } = buildNodeHealthBaseline(node, cluster);
+  if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
+  return { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
+}
 
 /** @throws PauseError if the node cannot be queried. */
 export async function recordTurnBaselines(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {

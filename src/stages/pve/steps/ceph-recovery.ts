@@ -2,9 +2,10 @@
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
-import { describeUnsettledPlacementGroups, listCephDaemonProblems, listExpendableCephDaemons } from '../../../gates/ceph-recovery.ts';
-import type { CephDaemon } from '../../../model/cluster/ceph.ts';
+import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
+import type { CephDaemon, CephFacts } from '../../../model/cluster/ceph.ts';
 import type { Step } from '../../../model/plan/step.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
 import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';
 import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
 
@@ -12,31 +13,36 @@ export interface CephRecoveryStatus {
   readonly problems: readonly string[];
   /** True if the only problem is that Ceph is still recovering data, which finishes without intervention. */
   readonly isRecovering: boolean;
-  /** The daemons that have not rejoined, if they are the only problem and Ceph works without them. */
-  readonly expendable?: readonly string[];
-  readonly hasDownOsds?: boolean;
 }
 
-/**
- * Checks that the given Ceph daemons are back in service. While the check is waiting for placement groups to recover, it runs only `ceph
- * status` instead of all five Ceph commands.
- */
-export async function checkCephRecovery(
-  daemons: readonly CephDaemon[],
-  awaitsPlacementGroups: boolean,
-  context: RunContext,
-): Promise<CephRecoveryStatus> {
+export interface CephReading extends CephRecoveryStatus {
+  readonly hasDownOsds?: boolean;
+  /** It is missing as long as there are problems with Ceph as a whole. */
+  readonly facts?: QueryResult<CephFacts>;
+}
+
+/** While placement groups are still recovering, this runs only `ceph status` instead of all five Ceph commands. */
+export async function readCephOnceSettled(awaitsPlacementGroups: boolean, context: RunContext): Promise<CephReading> {
   const status = await readCephStatus(getLocalShell(context));
   if (!status.known) return { problems: [status.why], isRecovering: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
   const hasDownOsds = status.value.osdsUp < status.value.osds;
   if (unsettled !== undefined)
     return { problems: [unsettled], isRecovering: findUncleanPlacementGroups(status.value)?.passes === true, hasDownOsds };
-  const facts = await readCephFacts(getLocalShell(context), status.value);
+  return { problems: [], isRecovering: false, hasDownOsds, facts: await readCephFacts(getLocalShell(context), status.value) };
+}
+
+/** Checks that the given Ceph daemons are back in service. */
+export async function checkCephRecovery(
+  daemons: readonly CephDaemon[],
+  awaitsPlacementGroups: boolean,
+  context: RunContext,
+): Promise<CephRecoveryStatus> {
+  const { facts, ...status } = await readCephOnceSettled(awaitsPlacementGroups, context);
+  if (facts === undefined) return status;
   if (!facts.known) return { problems: [facts.why], isRecovering: false };
-  if (facts.value.kind === 'absent') return { problems: ['Ceph is no longer configured'], isRecovering: false };
-  const expendable = listExpendableCephDaemons(daemons, facts.value);
-  return { problems: listCephDaemonProblems(daemons, facts.value), isRecovering: false, expendable, hasDownOsds };
+  const problems = facts.value.kind === 'absent' ? ['Ceph is no longer configured'] : listCephDaemonProblems(daemons, facts.value);
+  return { problems, isRecovering: false };
 }
 
 /**

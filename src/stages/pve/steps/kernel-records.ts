@@ -9,12 +9,14 @@ import {
   listSuspectKernels,
   type SuspectKernel,
 } from '../../../gates/failed-kernels.ts';
+import { listWatchedNodes } from '../../../gates/watched-nodes.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { KernelFailure, KernelRecord } from '../../../model/cluster/update-trials.ts';
+import { listKernelRecords, type KernelFailure, type KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { emptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import { buildNodeStepId } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
+import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { changeUpdateTrials, readUpdateTrials } from '../discovery/update-trials.ts';
@@ -41,21 +43,39 @@ export async function recordNewKernel(
   node: string,
   stage: 'planned' | 'rebooting',
   set: PackageSet,
+  baseline: NodeHealthBaseline | undefined,
   cluster: ClusterState,
   context: RunContext,
 ): Promise<void> {
   const { host } = getNodeOrThrow(cluster, node);
-  if (!host.answered) return;
+  // A rollback never boots the newest installed kernel, which may even be the fix.
+  if (!host.answered || context.state().rollback?.kind === 'kernel') return;
   const { facts } = host;
   const kernel = findNewKernel(facts, stage === 'planned' ? set : emptyPackageSet);
   if (kernel === undefined || !facts.kernel.known || compareVersions(kernel, facts.kernel.value.running) < 0) return;
   const companions = set.changes.filter(({ name }) => companionPattern.test(name)).map(({ name, to }) => `${name} ${to}`);
-  const record = { node, kernel, run: context.state().run, stage, bootId: valueOrDefault(facts.bootId, ''), companions };
-  await changeUpdateTrials(context.runtime.ports.store, ({ kernels }) => {
-    const old = kernels.find((other) => other.node === node && other.kernel === kernel);
+  const record = { node, kernel, run: context.state().run, stage, bootId: valueOrDefault(facts.bootId, ''), companions, baseline };
+  const { config, ports } = context.runtime;
+  // With a lead node, the others may still get the kernel that this node leaves, so what it has shown must not be lost.
+  const watched = listWatchedNodes(cluster, config, record.run).filter((other) => other.record.node === node);
+  const [left] = listSuspectKernels({
+    records: watched.map((other) => other.record),
+    nodes: cluster.nodes,
+    watched,
+    config,
+    run: record.run,
+  }).filter((suspect) => suspect.node === node && suspect.isUnknown !== true && suspect.cause !== 'pinned-back');
+  const retire = (other: KernelRecord): readonly KernelRecord[] => {
+    const shown = left?.kernel === other.kernel ? { cause: left.cause, detail: toSingleLine(left.detail, maxReasonLength) } : undefined;
+    const failure = other.failure ?? shown;
     // A record without a failure only serves to notice one, which no longer matters once the node gets another kernel.
-    const kept = kernels.filter((other) => other !== old && (other.node !== node || other.failure !== undefined));
-    return { kernels: [...kept, { ...record, failure: old?.failure }] };
+    return failure === undefined || other.kernel === kernel ? [] : [{ ...other, failure, baseline: undefined }];
+  };
+  await changeUpdateTrials(ports.store, ({ kernels }) => {
+    const old = kernels.find((other) => other.node === node && other.kernel === kernel);
+    return {
+      kernels: [...kernels.flatMap((other) => (other.node === node ? retire(other) : [other])), { ...record, failure: old?.failure }],
+    };
   });
 }
 
@@ -71,9 +91,27 @@ export async function recordEndOfKernelTrial(node: string, context: RunContext):
   const bootId = context.perRun.bootIdsAfterReboot?.get(node) ?? (host.answered ? valueOrDefault(host.facts.bootId, '') : '');
   await changeRecordOfRun(node, context, (record) => {
     const failure = record.failure?.cause === 'unhealthy' ? undefined : record.failure;
-    if (reboot.kernel === record.kernel) return { ...record, stage: 'verified', bootId, failure };
+    if (reboot.kernel === record.kernel) return { ...addAcceptances(record, context), stage: 'verified', bootId, failure };
     return { ...record, failure: { cause: 'fell-back', detail: `it came back on kernel ${reboot.kernel ?? 'unknown'}` } };
   });
+}
+
+/** Keeps what the administrator has accepted on a node in this run, so that later runs do not hold it against the kernel. */
+export async function recordAcceptances(node: string, context: RunContext): Promise<void> {
+  await changeRecordOfRun(node, context, (record) => addAcceptances(record, context));
+}
+
+function addAcceptances(record: KernelRecord, context: RunContext): KernelRecord {
+  const state = context.state();
+  // A run that 0.5.0 has paused has the baseline only in its journal.
+  const rejoin = state.steps.get(buildNodeStepId(record.node, 'rejoin'))?.step;
+  const before = rejoin?.kind === 'rejoin' ? rejoin.before : record.baseline;
+  const baseline = before?.kernelErrors && {
+    ...before,
+    kernelErrors: [...new Set([...before.kernelErrors, ...state.acceptedKernelErrors])],
+  };
+  const ids = listAcceptedIds(state).filter((id) => id.startsWith(`${record.node}/`));
+  return { ...record, baseline: baseline ?? before, acceptedIds: ids.length === 0 ? undefined : ids };
 }
 
 /** Returns `undefined` if this run has not rebooted the node into a new kernel. */
@@ -122,9 +160,10 @@ const causesAfterReboot: Partial<Record<PauseCode, KernelFailure['cause']>> = {
 export async function learnFromPause(pause: PauseError, node: string, context: RunContext): Promise<PauseError> {
   const { config, ports } = context.runtime;
   const { steps, run } = context.state();
-  const trials = await readUpdateTrials(ports.store);
-  const records = trials.known ? trials.value.kernels.filter(({ failure }) => failure === undefined) : [];
-  const observed = listSuspectKernels({ records, nodes: context.getClusterState().nodes, config, run, nodeInTurn: node });
+  const cluster = { ...context.getClusterState(), updateTrials: await readUpdateTrials(ports.store) };
+  const records = listKernelRecords(cluster).filter(({ failure }) => failure === undefined);
+  const watched = listWatchedNodes(cluster, config, run);
+  const observed = listSuspectKernels({ records, nodes: cluster.nodes, watched, config, run, nodeInTurn: node });
   // The cached state of a node is from before its reboot, unless the checks have just read it.
   if (pause.code === 'check.blocked')
     for (const { cause, detail, node: other } of observed)

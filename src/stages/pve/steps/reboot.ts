@@ -56,7 +56,6 @@ import { waitForCorosyncToNoticeDrain } from './vote-delay.ts';
 import { evaluate } from '../migration/observe.ts';
 import { decideAndPerform } from '../migration/round.ts';
 import { beginRound, createSession } from '../migration/session.ts';
-import { assertNoLateKernelErrors } from './kernel-errors.ts';
 import { noteBootAfterReboot } from './kernel-records.ts';
 
 /**
@@ -351,7 +350,6 @@ async function assertSafeToReboot(node: string, context: RunContext): Promise<Cl
     await context.refreshClusterState();
     return assertSafeToReboot(node, context);
   }
-  await assertNoLateKernelErrors(node, cluster, context);
   await assertQuorum(node, cluster, context);
   return cluster;
 }

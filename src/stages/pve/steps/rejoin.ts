@@ -3,40 +3,34 @@ import { isDeepStrictEqual } from 'node:util';
 import { pvestatdStatusQuery, type PvestatdClusterStatus } from '../../../clients/proxmox/cluster/status-broadcast.ts';
 import { readCephFacts } from '../clients/ceph/facts.ts';
 import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
-import { clockSynchronisedQuery } from '../../../clients/linux/host.ts';
-import { kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
-import { configuredInterfaceNamesQuery, corosyncLinksQuery, activeInterfaceNamesQuery } from '../../../clients/linux/network.ts';
 import { pmxcfsWritableQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
-import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
-import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
-import { lrmUnit } from '../../../model/cluster/ha-lrm.ts';
 import { isLrmBlocked, listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { lacksOnlyRedundancy, type ZfsHealth } from '../../../model/cluster/node.ts';
-import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
-import { listCephDaemonsInService } from '../../../model/cluster/ceph.ts';
+import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
+import { listCephDaemonsInService, type CephDaemon } from '../../../model/cluster/ceph.ts';
+import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
+import type { NodeHealthVerdict, NodeProblem } from '../../../model/cluster/node-health.ts';
+import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
+import { judgeNodeHealth } from '../../../gates/node-health.ts';
 import { buildNodeStepId, type WaitForNodeRecoveryStep, type StepId } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
-import { filterConfiguredInterfaces } from '../discovery/node-selectors.ts';
+import { nodeHealthQueries, readRedundancy } from '../discovery/node-health.ts';
 import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
-import { checkCephRecovery, type CephRecoveryStatus } from './ceph-recovery.ts';
+import { readCephOnceSettled, type CephReading } from './ceph-recovery.ts';
 import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
-import { checkRedundancyRecovery, listMissingZfsPools } from './storage-recovery.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   listStoppedOnbootGuests,
-  countResilveringPools,
   listUnrelatedStorageOutages,
   listHaRecoveryProblems,
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
-  listNewKernelErrors,
   isGuestAutostartRunning,
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
@@ -45,7 +39,6 @@ import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/acce
 import { listAcceptedIds, type AcceptableFinding } from '../../../model/run/acceptance.ts';
 import { protectReturningGuests } from '../../../gates/undrain.ts';
 import { listReturningGuests } from './returning-guests.ts';
-import { formatFirstErrors, formatNewKernelErrors } from './kernel-errors.ts';
 import { findUpgradeDamage } from './upgrade-damage.ts';
 import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
@@ -79,23 +72,28 @@ function describeUndrainFailure(node: string): string {
 async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunContext): Promise<StepProbeResult> {
   const cached = await reuseResultUntilBroadcast(step, context);
   if (cached !== undefined) return cached;
-  const [nodeView, clusterView, ha, ceph, redundancy, damage] = await Promise.all([
-    checkNode(step, context),
-    checkClusterView(step, context),
-    checkHaRecovery(step.node, context),
-    checkCephAfterTurn(step, context),
-    checkRedundancyRecovery(step.node, step.before, context),
+  const { node, isManual = false } = step;
+  const [reading, ha, damage] = await Promise.all([
+    readNode(step, context),
+    checkHaRecovery(node, context),
     findUpgradeDamage(step, context),
   ]);
-  const { isManual = false } = step;
-  const found = [
-    ...nodeView.problems,
+  const { verdict, clusterView, ceph } = reading;
+  // Waiting does not make kernel errors go away, so they are judged last, unless they can be accepted by id.
+  const kernelLog = verdict.problems.find(({ kernelErrors, key }) => kernelErrors !== undefined && key === undefined);
+  const worse = verdict.problems.filter((problem) => problem !== kernelLog);
+  const storages: readonly RecoveryProblem[] = worse.filter(({ area }) => area === 'storage');
+  const others = [
+    ...reading.problems,
     ...clusterView.problems,
-    ...ha.problems.map((headline) => ({ headline })),
-    ...toCephProblems(ceph),
-    ...redundancy.problems,
-    ...damage.problems.filter(({ headline }) => !clusterView.problems.some((other) => other.headline === headline)),
+    ...storages,
+    ...[...ha.problems, ...ceph.problems].map((headline) => ({ headline })),
+    ...damage.problems,
   ];
+  // The same problem may be seen from two sides, such as a storage by its node and by the cluster.
+  const found = [...worse.filter(({ area }) => area !== 'storage'), ...others].filter(
+    (problem, index, all) => all.findIndex(({ headline }) => headline === problem.headline) === index,
+  );
   const { open, accepted, acceptable } = judgeRecoveryProblems(
     step.node,
     isManual ? protectReturningGuests(found, listReturningGuests(step.node, context)) : found,
@@ -105,20 +103,26 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   if (problems.length > 0) {
     if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
-    const isOnlyHealing =
-      problems.length === nodeView.resilveringCount + (ceph.isRecovering ? 1 : 0) + (redundancy.healingSystem === undefined ? 0 : 1);
-    const healingSystem = ceph.isRecovering ? 'Ceph' : (redundancy.healingSystem ?? 'ZFS');
-    const awaitsOnlyBroadcast = open.every((problem) => clusterView.problems.includes(problem)) && !isBroadcastWaitOver(step, context);
+    const healing = worse.filter(({ isHealing }) => isHealing === true);
+    const isOnlyHealing = problems.length === healing.length + (ceph.isRecovering ? 1 : 0);
+    const healingSystem = ceph.isRecovering ? 'Ceph' : (healing.find(({ system }) => system !== undefined)?.system ?? 'ZFS');
+    const awaitsOnlyBroadcast =
+      open.every((problem) => clusterView.problems.includes(problem) || storages.includes(problem)) && !isBroadcastWaitOver(step, context);
     const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, healingSystem, problems, context));
-    const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
+    const isOnlyAutostart = problems.length === 1 && reading.isStartingGuests;
     const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
     const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
-    const evidence = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
-    const outages = open.flatMap((problem) => clusterView.outages.get(problem) ?? []);
+    const logged = kernelLog ?? verdict.warnings.find(({ area }) => area === 'kernel-log');
+    const evidence = [...problems, ...(logged === undefined ? [] : [logged.headline])].join('; ');
+    const outages = open.flatMap((problem) => (storages.includes(problem) ? (findOutage(problem, clusterView, context) ?? []) : []));
     const isCausedElsewhere = outages.filter((outage) => isProvidedByOtherNode(outage, step.node)).length === open.length;
     (context.perRun.nodesAwaitingStoppedGuests ??= new Set())[isCausedElsewhere ? 'add' : 'delete'](step.node);
     const nodeRepair =
-      ha.advice ?? findKexecRecoveryAdvice(step.node, context) ?? redundancy.advice ?? findCephAdvice(step.node, ceph) ?? damage.advice;
+      ha.advice ??
+      findKexecRecoveryAdvice(node, context) ??
+      findRedundancyAdvice(worse) ??
+      findCephAdvice(step, ceph, worse, context) ??
+      damage.advice;
     const otherRepair = outages.length === open.length ? 'then: proxroll resume' : (nodeRepair ?? defaultAdvice);
     const repair = outages.length === 0 ? nodeRepair : [...outages.map(({ advice }) => advice), otherRepair].join('; ');
     if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
@@ -148,40 +152,55 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       advice,
     });
   }
-  if (nodeView.errors.length === 0)
-    return accepted.length === 0
-      ? { yes: true }
-      : { yes: true, detail: `accepted: ${accepted.map(({ headline }) => headline).join('; ')}` };
-  const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
-  if (kernelErrors.length === 0)
-    return {
-      yes: true,
-      detail: `the only new kernel errors are ones that you have already accepted: ${formatFirstErrors(nodeView.errors)}`,
-    };
-  const evidence = formatNewKernelErrors(step.node, kernelErrors);
-  if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: evidence };
-  // The run pauses at once, because waiting does not make kernel errors go away.
+  if (kernelLog?.kernelErrors === undefined) return { yes: true, ...omitUndefined({ detail: describeDifferences(verdict, accepted) }) };
   throw new PauseError('rejoin.kernel-error', {
-    headline: `${step.node} is back, but its kernel has logged new errors`,
-    evidence,
-    advice: `review them with journalctl -k -p err on ${step.node}; if they are harmless: proxroll resume`,
-    kernelErrors,
+    headline: `${node} is back, but its kernel has logged new errors`,
+    evidence: kernelLog.headline,
+    advice: `review them with journalctl -k -p err on ${node}; if they are harmless: proxroll resume`,
+    kernelErrors: kernelLog.kernelErrors,
   });
+}
+
+/** Describes the differences with which the node has passed. */
+function describeDifferences(verdict: NodeHealthVerdict, accepted: readonly RecoveryProblem[]): string | undefined {
+  const [warning] = verdict.warnings;
+  if (warning !== undefined) return warning.headline;
+  const errors = verdict.accepted.flatMap(({ kernelErrors = [] }) => kernelErrors);
+  if (errors.length > 0) return `the only new kernel errors are ones that you have already accepted: ${formatFirstErrors(errors)}`;
+  return accepted.length === 0 ? undefined : `accepted: ${accepted.map(({ headline }) => headline).join('; ')}`;
+}
+
+/** Explains a missing storage if no node reaches it. */
+function findOutage({ key }: RecoveryProblem, { resources }: ClusterCheckResult, context: RunContext): StorageOutage | undefined {
+  const [storage] = key?.names ?? [];
+  if (storage === undefined || !resources.known) return undefined;
+  const { storages, guests } = resources.value;
+  const stopped = guests.flatMap(({ name = '', ...guest }) => (guest.status === 'stopped' ? [{ ...guest, name }] : []));
+  return explainStorageOutage(storage, storages, stopped, context.getClusterState());
 }
 
 function isProvidedByOtherNode({ stoppedProviders }: StorageOutage, node: string): boolean {
   return stoppedProviders.length > 0 && stoppedProviders.every((guest) => guest.node !== node);
 }
 
-function toCephProblems({ problems, expendable = [] }: CephRecoveryStatus): readonly RecoveryProblem[] {
-  return problems.map((headline) =>
-    expendable.length === 0 ? { headline } : { headline, key: { kind: 'ceph-daemon', names: expendable } },
-  );
+function findRedundancyAdvice(problems: readonly NodeProblem[]): string | undefined {
+  const system = problems.find((problem) => problem.system !== undefined)?.system;
+  return system && `restore the redundancy, or accept the risk by adding ${system} to unchecked_storage; then: proxroll resume`;
 }
 
-function findCephAdvice(node: string, { problems, isRecovering, expendable = [], hasDownOsds }: CephRecoveryStatus): string | undefined {
-  if (problems.length === 0 || isRecovering || expendable.length > 0 || hasDownOsds !== true) return undefined;
-  return `start the OSDs of ${node} that ceph osd tree shows as down; if a disk has failed, run ceph osd out ID and let Ceph recover; then: proxroll resume`;
+function findCephAdvice(
+  { node, before }: WaitForNodeRecoveryStep,
+  ceph: CephReading,
+  problems: readonly NodeProblem[],
+  context: RunContext,
+): string | undefined {
+  const needsOsds = ceph.problems.length > 0 || problems.some(({ area, key }) => area === 'ceph' && key === undefined);
+  if (!needsOsds || ceph.isRecovering || ceph.hasDownOsds !== true) return undefined;
+  // After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data.
+  const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
+  const hasNewKernel = reboot?.status === 'done' && reboot.kernel !== before.kernel;
+  const failedDisk = hasNewKernel ? '' : '; if a disk has failed, run ceph osd out ID and let Ceph recover';
+  return `start the OSDs of ${node} that ceph osd tree shows as down${failedDisk}; then: proxroll resume`;
 }
 
 function addAcceptAdvice(repair: string | undefined, acceptable: readonly AcceptableFinding[]): string {
@@ -229,65 +248,55 @@ async function reuseResultUntilBroadcast(step: WaitForNodeRecoveryStep, context:
   return before.answer;
 }
 
-interface NodeCheckResult {
+interface NodeReading {
+  /** Nothing is accepted by id yet, because the guests that return may forbid it. */
+  readonly verdict: NodeHealthVerdict;
+  /** What keeps the node itself from being ready. */
   readonly problems: readonly RecoveryProblem[];
-  /** How many of the problems are ZFS pools that are resilvering. Such pools recover by themselves, but may take hours. */
-  readonly resilveringCount: number;
   readonly isStartingGuests: boolean;
-  readonly errors: readonly string[];
+  readonly clusterView: ClusterCheckResult;
+  readonly ceph: CephReading;
 }
 
 function mayHaveRebooted({ node, isManual }: WaitForNodeRecoveryStep, context: RunContext): boolean {
   return isManual === true || context.state().steps.has(buildNodeStepId(node, 'reboot'));
 }
 
-/**
- * Removes the pools that only lack redundancy from a ZFS health report. A node with a degraded pool may be upgraded if it does not reboot,
- * so the run must not wait for that pool afterwards.
- */
-function withoutDegradedPools(zfs: ZfsHealth): ZfsHealth {
-  if (zfs.kind !== 'unhealthy' || zfs.pools?.some(lacksOnlyRedundancy) !== true) return zfs;
-  const pools = zfs.pools.filter((pool) => !lacksOnlyRedundancy(pool));
-  return pools.length === 0 ? { kind: 'healthy' } : { ...zfs, pools };
+async function readNode(step: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeReading> {
+  const { node, before, isManual = false } = step;
+  const { config } = context.runtime;
+  const shell = getHostShell(context, node);
+  const [now, clusterView, { daemons: cephDaemons, ...ceph }, redundancy] = await Promise.all([
+    runQueries(shell, { ...nodeHealthQueries, audit: dpkgAuditQuery, quorum: quorumQuery, pmxcfs: pmxcfsWritableQuery }),
+    checkClusterView(step, context),
+    readCephAfterTurn(step, context),
+    readRedundancy(shell, before, config),
+  ]);
+  const { temporaryChanges, acceptedKernelErrors } = context.state();
+  const isStandalone = context.getClusterState().membership.kind === 'lone';
+  const storages = before.storages.filter((storage) => !clusterView.unreachableStorages.includes(storage));
+  const verdict = judgeNodeHealth({
+    node,
+    moment: isManual ? 'undrain' : 'rejoin',
+    baseline: { ...before, storages, cephDaemons },
+    observed: {
+      host: knownValue({ ...now, ...redundancy }),
+      membership: isStandalone ? 'standalone' : 'member',
+      storages: mapQueryResult(clusterView.resources, (resources) => resources.storages),
+      ceph: ceph.facts,
+    },
+    config,
+    mayHaveRebooted: mayHaveRebooted(step, context),
+    temporaryChanges,
+    hasStoppedGuests: listStoppedVmids(context).length > 0,
+    acceptedKernelErrors,
+  });
+  const problems = listNodeRecoveryProblems(node, now, isStandalone);
+  return { verdict, problems, isStartingGuests: isGuestAutostartRunning(before, now), clusterView, ceph };
 }
 
-async function checkNode(step: WaitForNodeRecoveryStep, context: RunContext): Promise<NodeCheckResult> {
-  const { node, before, isManual = false } = step;
-  const { kernelErrors, configuredLinks, zfsPools, ...now } = await runQueries(getHostShell(context, node), {
-    services: pveServiceStatesQuery,
-    failed: failedUnitsQuery,
-    audit: dpkgAuditQuery,
-    zfs: zpoolStatusQuery,
-    zfsPools: zpoolNamesQuery,
-    quorum: quorumQuery,
-    pmxcfs: pmxcfsWritableQuery,
-    links: activeInterfaceNamesQuery,
-    configuredLinks: configuredInterfaceNamesQuery,
-    corosyncLinks: corosyncLinksQuery,
-    clockSynchronised: clockSynchronisedQuery,
-    kernelErrors: kernelErrorsQuery,
-  });
-  // Only interfaces that are still in the network configuration are expected. A boot can rename interfaces, by applying name pinning or
-  // pending changes from the Proxmox VE web interface. After manual maintenance, such a change is shown for acceptance instead.
-  const links = before.links === undefined || isManual ? {} : { links: filterConfiguredInterfaces(before.links, configuredLinks) };
-  const zfs = mayHaveRebooted(step, context) ? now.zfs : mapQueryResult(now.zfs, withoutDegradedPools);
-  const activeServices = before.activeServices.filter((unit) => unit !== lrmUnit || !isLrmBlocked(node, context.state().temporaryChanges));
-  const problems = listNodeRecoveryProblems(
-    node,
-    { ...before, ...links, activeServices },
-    { ...now, zfs },
-    context.getClusterState().membership.kind === 'lone',
-    listVmidsAwaitingStart(context.state().temporaryChanges).length > 0,
-    isManual,
-  ).concat(listMissingZfsPools(node, before, now.zfs, zfsPools));
-  const recovering = { resilveringCount: countResilveringPools(zfs), isStartingGuests: isGuestAutostartRunning(before, now) };
-  if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
-  if (!kernelErrors.known) return { problems: [...problems, { headline: kernelErrors.why }], ...recovering, errors: [] };
-  const errors = listNewKernelErrors(before, kernelErrors.value);
-  if (!isManual || errors.length === 0 || context.runtime.config.kernel_errors === 'warn') return { problems, ...recovering, errors };
-  // After manual maintenance, new kernel errors are accepted by id, together with all other differences.
-  const difference: RecoveryProblem = { headline: formatNewKernelErrors(node, errors), key: { kind: 'kernel-errors', names: errors } };
-  return { problems: [...problems, difference], ...recovering, errors: [] };
+function listStoppedVmids(context: RunContext): readonly number[] {
+  return [...listVmidsAwaitingStart(context.state().temporaryChanges), ...context.state().acceptedDown];
 }
 
 interface ClusterCheckResult {
@@ -295,8 +304,7 @@ interface ClusterCheckResult {
   readonly unreachableStorages: readonly string[];
   readonly broadcast: QueryResult<PvestatdClusterStatus>;
   readonly problems: readonly RecoveryProblem[];
-  /** Explains those of the problems that are the outage of a storage on all nodes. */
-  readonly outages: ReadonlyMap<RecoveryProblem, StorageOutage>;
+  readonly resources: QueryResult<ClusterResources>;
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
 
@@ -309,25 +317,16 @@ const storageGraceMs = 60_000;
 async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
   const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
-  const waiting = [...listVmidsAwaitingStart(context.state().temporaryChanges), ...context.state().acceptedDown];
+  const waiting = listStoppedVmids(context);
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
   const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedStorageOutages(before, now.resources.value) : [];
-  const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
-  const cluster = context.getClusterState();
-  const isLone = cluster.membership.kind === 'lone';
-  const problems = listClusterRecoveryProblems(node, expected, now, waiting, isLone, listNodesWithout('patch', context.runtime.config));
-  const { storages = [], guests = [] } = now.resources.known ? now.resources.value : {};
-  const stopped = guests.flatMap(({ name = '', ...guest }) => (guest.status === 'stopped' ? [{ ...guest, name }] : []));
-  const outages = problems.flatMap((problem) => {
-    const [storage] = problem.key?.kind === 'storage' ? problem.key.names : [];
-    const outage = storage === undefined ? undefined : explainStorageOutage(storage, storages, stopped, cluster);
-    return outage === undefined ? [] : [[problem, outage] as const];
-  });
+  const isLone = context.getClusterState().membership.kind === 'lone';
+  const problems = listClusterRecoveryProblems(node, before, now, waiting, isLone, listNodesWithout('patch', context.runtime.config));
   return {
     unreachableStorages,
     broadcast: files.broadcast,
     problems,
-    outages: new Map(outages),
+    resources: now.resources,
     down: now.resources.known ? listStoppedOnbootGuests(node, before, now.resources.value, waiting) : [],
   };
 }
@@ -367,10 +366,13 @@ async function checkHaRecovery(
 }
 
 /**
- * Checks that a patched node's Ceph daemons are back in service. Placement groups are checked only if the node has OSDs and was rebooted,
- * because a package upgrade alone does not affect them.
+ * Reads Ceph if the node has daemons. Placement groups are awaited only if the node has OSDs and was rebooted, because a package upgrade
+ * alone does not affect them.
  */
-async function checkCephAfterTurn(step: WaitForNodeRecoveryStep, context: RunContext): Promise<CephRecoveryStatus> {
+async function readCephAfterTurn(
+  step: WaitForNodeRecoveryStep,
+  context: RunContext,
+): Promise<CephReading & { readonly daemons: readonly CephDaemon[] }> {
   const { node, before } = step;
   const { ceph } = context.getClusterState();
   let daemons = before.cephDaemons;
@@ -378,9 +380,9 @@ async function checkCephAfterTurn(step: WaitForNodeRecoveryStep, context: RunCon
   // expected.
   if (daemons === undefined) {
     const facts = ceph.known ? ceph : await readCephFacts(getLocalShell(context));
-    if (!facts.known) return { problems: [facts.why], isRecovering: false };
+    if (!facts.known) return { daemons: [], problems: [facts.why], isRecovering: false };
     daemons = facts.value.kind === 'absent' ? [] : listCephDaemonsInService(facts.value, node);
   }
-  if (daemons.length === 0) return { problems: [], isRecovering: false };
-  return checkCephRecovery(daemons, mayHaveRebooted(step, context) && daemons.some(({ type }) => type === 'osd'), context);
+  if (daemons.length === 0) return { daemons, problems: [], isRecovering: false };
+  return { daemons, ...(await readCephOnceSettled(mayHaveRebooted(step, context) && daemons.some(({ type }) => type === 'osd'), context)) };
 }

@@ -18,6 +18,7 @@ import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
 import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
+import { assertNoNewKernelErrors, listWorsenedNodeFindings, readStoragesOfPatchedNodes } from './patched-nodes.ts';
 import type { Step } from '../../../model/plan/step.ts';
 
 /** A cluster state that is younger than this is reused before a reboot and after a resume. */
@@ -48,7 +49,7 @@ const waitWarningDelayMs = 15_000;
 export function waitForChecksToPass(
   context: RunContext,
   subject: string,
-  checks: (cluster: ClusterState) => readonly Finding[],
+  checks: (cluster: ClusterState) => readonly Finding[] | Promise<readonly Finding[]>,
   maxStateAgeMs = 0,
   longTimeoutMs = 0,
 ): Promise<ClusterState> {
@@ -57,8 +58,8 @@ export function waitForChecksToPass(
   let timeoutMs = blockerTimeoutMs;
   // When a slow problem such as a backup has cleared, the poll backoff is reset for any problems that remain.
   let [sinceMs, wasSlow] = [0, false];
-  const poll = pollClusterState(maxStateAgeMs, context, (cluster): PollResult<ClusterState> => {
-    const blocking = listUnacceptedBlockers(checks(cluster), context);
+  const poll = pollClusterState(maxStateAgeMs, context, async (cluster): Promise<PollResult<ClusterState>> => {
+    const blocking = listUnacceptedBlockers(await checks(cluster), context);
     if (blocking.length === 0) return { value: cluster };
     // The timer resumes a run that waits for its next window, but not one that waits for a person.
     if (blocking.some(({ check }) => check === 'window')) assertWindowOpen(`the work on ${subject} cannot continue`, context);
@@ -122,12 +123,16 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
  *
  * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this.
  */
-function pollClusterState<T>(maxStateAgeMs: number, context: RunContext, judge: (cluster: ClusterState) => PollResult<T>): Wait<T>['poll'] {
+function pollClusterState<T>(
+  maxStateAgeMs: number,
+  context: RunContext,
+  judge: (cluster: ClusterState) => PollResult<T> | Promise<PollResult<T>>,
+): Wait<T>['poll'] {
   let last: PollResult<T> | undefined;
   return async () => {
     try {
       const isFresh = last === undefined && context.getClusterStateAgeMs() < maxStateAgeMs;
-      last = judge(isFresh ? context.getClusterState() : await context.refreshClusterState());
+      last = await judge(isFresh ? context.getClusterState() : await context.refreshClusterState());
       return last;
     } catch (error) {
       if (!isTransientError(error)) throw error;
@@ -143,7 +148,8 @@ function pollClusterState<T>(maxStateAgeMs: number, context: RunContext, judge: 
 }
 
 /**
- * Waits for the checks that must pass before patching of a node starts or continues. See `waitForChecksToPass` for the timeouts.
+ * Waits for the checks that must pass before patching of a node starts or continues, and until the nodes that the run has patched are as
+ * healthy as before. See `waitForChecksToPass` for the timeouts.
  *
  * @param options Set `reboots` if the node is about to reboot.
  */
@@ -154,7 +160,22 @@ export async function waitForNodeChecksToPass(
   maxStateAgeMs = 0,
   longTimeoutMs = 0,
 ): Promise<ClusterState> {
-  return await waitForChecksToPass(context, node, buildNodeChecks(node, context, options), maxStateAgeMs, longTimeoutMs);
+  // Right before a reboot nothing may age the cluster state, and the patched nodes were asked when this turn began.
+  const readStorages = () => (options.reboots === true ? Promise.resolve(new Map()) : readStoragesOfPatchedNodes(context));
+  // The first read runs beside that of the cluster state. If it fails, the first poll throws its error.
+  const firstRead = [readStorages()];
+  firstRead[0]?.catch(() => undefined);
+  const listFindings = async (state: ClusterState): Promise<readonly Finding[]> => {
+    const patched = listWorsenedNodeFindings(node, state, await (firstRead.pop() ?? readStorages()), context);
+    const worse = patched.filter(({ severity }) => severity === 'blocker');
+    // The other checks would report the symptoms of a bad update as failed hardware, with advice that does harm.
+    if (worse.length > 0) return worse;
+    const findings = buildNodeChecks(node, context, options)(state);
+    return listUnacceptedBlockers(findings, context).length > 0 ? findings : patched;
+  };
+  const cluster = await waitForChecksToPass(context, node, listFindings, maxStateAgeMs, longTimeoutMs);
+  await assertNoNewKernelErrors(node, cluster, context);
+  return cluster;
 }
 
 /** Repeats the checks from the beginning of a node's turn, for a step whose start was delayed. */

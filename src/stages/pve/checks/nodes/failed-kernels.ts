@@ -5,6 +5,7 @@ import {
   getSuspectKernelKey,
   listSuspectKernels,
 } from '../../../../gates/failed-kernels.ts';
+import { listWatchedNodes } from '../../../../gates/watched-nodes.ts';
 import { noUpdateTrials, updateTrialsPath } from '../../../../model/cluster/update-trials.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { formatWithholding } from '../../../../model/packages/rejection-text.ts';
@@ -13,7 +14,7 @@ import { compareVersions } from '../../../../model/packages/version.ts';
 import { knownValue } from '../../../../model/query-result.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { findNewKernel } from '../../plan/reboot-reasons.ts';
-import type { FindingWithoutCheckName, PreflightCheck, PreflightContext } from '../check-context.ts';
+import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 
 interface UpcomingKernel {
@@ -24,34 +25,42 @@ interface UpcomingKernel {
   readonly isCausedByRun: boolean;
 }
 
-export const checkFailedKernels: PreflightCheck = (context) => {
+export function checkFailedKernels(context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { cluster, config, scope } = context;
   const upcoming = listUpcomingKernels(context);
   if (upcoming.length === 0) return [];
   const trials = cluster.updateTrials ?? knownValue(noUpdateTrials);
-  if (!trials.known) return describeUnreadableTrials(trials.why, 'a kernel');
+  if (!trials.known) return [describeUnreadableTrials(trials.why, 'a kernel')];
   const nodeInTurn =
     scope.when === 'before-node' ? scope.node : scope.temporaryChanges?.find((change) => change.kind === 'kernel-trial')?.node;
-  const suspects = listSuspectKernels({ records: trials.value.kernels, nodes: cluster.nodes, config, run: scope.run, nodeInTurn });
+  // A node that is off is reported by the check `online`, unless it is excluded and so may be off.
+  const isOff = (node: string) => cluster.nodes.some(({ name, online, host }) => name === node && !online && !host.answered);
+  const watched = listWatchedNodes(cluster, config, scope.run).filter(({ record }) => !isOff(record.node));
+  const suspects = listSuspectKernels({ records: trials.value.kernels, nodes: cluster.nodes, watched, config, run: scope.run, nodeInTurn });
   const rejected = upcoming.flatMap((one) => describeRejectedKernel(one, context));
   const failed = suspects.flatMap((suspect): readonly FindingWithoutCheckName[] => {
-    const { node, kernel, detail } = suspect;
+    const { node, kernel, detail, isUnknown } = suspect;
     // A rejection is the decision that a failure asks for, so it is not asked for again.
     const affected = upcoming.filter((other) => other.kernel === kernel && !rejected.some(({ subject }) => subject === other.node));
     if (affected.length === 0) return [];
+    const verb = isUnknown === true ? 'may have' : 'has';
+    const isStored = trials.value.kernels.some(
+      (record) => record.node === node && record.kernel === kernel && record.failure !== undefined,
+    );
+    const repair = suspect.cause === 'unhealthy' && !isStored ? 'fix the problems listed above; ' : '';
     return [
       {
         severity: affected.some(({ isCausedByRun }) => isCausedByRun) ? 'blocker' : 'warning',
         subject: node,
-        headline: `kernel ${kernel} has failed on ${node}, and ${formatList(affected.map((other) => other.node))} would boot it`,
+        headline: `kernel ${kernel} ${verb} failed on ${node}, and ${formatList(affected.map((other) => other.node))} would boot it`,
         evidence: `${node}: ${detail}; ${formatSuspectPackages(suspect)}`,
-        advice: formatKernelRollbackAdvice(suspect),
+        advice: `${repair}${formatKernelRollbackAdvice(suspect)}`,
         key: getSuspectKernelKey(suspect),
       },
     ];
   });
   return rejected.some(({ severity }) => severity === 'blocker') ? rejected : [...rejected, ...failed];
-};
+}
 
 /** A rejection keeps apt from installing a kernel, but not the boot loader from starting one that is already there. */
 function describeRejectedKernel(

@@ -1,4 +1,5 @@
 /** Reads the errors that the kernel has logged since the boot. */
+import { maskNumbersInKernelMessage } from '../../../../model/cluster/kernel-messages.ts';
 import { mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
 import { redactLikelySecrets } from '../../../../model/text/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
@@ -58,20 +59,4 @@ export function mergeKernelErrors(
 
 function parseKernelErrors(text: string): readonly string[] {
   return [...new Set(nonEmptyLines(redactLikelySecrets(text)).map(maskNumbersInKernelMessage))];
-}
-
-/**
- * Matches PCI and MAC addresses such as `0000:af:00.0`. A `#` is accepted in place of a number, because older proxroll releases stored
- * messages in which some numbers had already been replaced by `#`.
- */
-const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
-
-/** Replaces the numbers in a message with `#`. Applying it twice gives the same result. */
-export function maskNumbersInKernelMessage(line: string): string {
-  return line
-    .trim()
-    .replace(hardwareAddress, (parts) => (/[\d#]/.test(parts) ? parts.replace(/[^:.]+/g, '#') : parts))
-    .replace(/\b0x[0-9a-f]+\b/gi, '#')
-    .replace(/\b(?=[a-f]*\d)[0-9a-f]+\b/gi, '#')
-    .slice(0, 300);
 }

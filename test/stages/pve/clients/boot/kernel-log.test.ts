@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  dmesgErrorsQuery,
-  maskNumbersInKernelMessage,
-  kernelErrorsQuery,
-  mergeKernelErrors,
-} from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
+import { maskNumbersInKernelMessage } from '../../../../../src/model/cluster/kernel-messages.ts';
+import { dmesgErrorsQuery, kernelErrorsQuery, mergeKernelErrors } from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { parsed } from '../../../../clients/command-results.ts';
 

@@ -1,0 +1,47 @@
+/** The one verdict on whether a patched node is as healthy as before its update. What cannot be read is a problem too. */
+import type { NodeHealthVerdict, NodeProblem } from '../model/cluster/node-health.ts';
+import { getAcceptanceId } from './acceptance.ts';
+import { compareCephDaemons, compareStorages } from './node-health/cluster-areas.ts';
+import { comparePools, compareRedundancy } from './node-health/disk-areas.ts';
+import { compareBoots, compareKernelLog } from './node-health/kernel-areas.ts';
+import { compareClock, compareCorosyncLinks, compareInterfaces } from './node-health/network-areas.ts';
+import { isVerified, type Difference, type NodeHealthQuestion } from './node-health/question.ts';
+import { compareFailedUnits, compareServices } from './node-health/service-areas.ts';
+
+const hostComparisons = [
+  compareServices,
+  compareFailedUnits,
+  comparePools,
+  compareInterfaces,
+  compareClock,
+  compareCorosyncLinks,
+  compareRedundancy,
+  compareKernelLog,
+  compareBoots,
+];
+
+export function judgeNodeHealth(question: NodeHealthQuestion): NodeHealthVerdict {
+  const judged = listDifferences(question).map(({ weight, ...problem }) => ({
+    problem,
+    weight: isAccepted(problem, question) ? 'accepted' : weight,
+  }));
+  const select = (wanted: Difference['weight']) => judged.flatMap(({ problem, weight }) => (weight === wanted ? [problem] : []));
+  return { problems: select(undefined), warnings: select('warning'), accepted: select('accepted') };
+}
+
+function listDifferences(question: NodeHealthQuestion): readonly Difference[] {
+  const { node, observed } = question;
+  const { host, membership } = observed;
+  if (!host.known) return [{ area: 'membership', headline: host.why, isUnknown: true }];
+  // The cluster has no status of the storages of an offline node.
+  const outside: readonly Difference[] =
+    membership === 'offline' && isVerified(question)
+      ? [{ area: 'membership', headline: `${node} is offline in the cluster` }]
+      : compareStorages(question);
+  return [...hostComparisons.flatMap((compare) => compare(question, host.value)), ...outside, ...compareCephDaemons(question)];
+}
+
+function isAccepted({ key }: NodeProblem, { node, acceptedIds = [] }: NodeHealthQuestion): boolean {
+  const id = key && getAcceptanceId({ subject: node, severity: 'blocker', key });
+  return acceptedIds.some((accepted) => accepted === id);
+}

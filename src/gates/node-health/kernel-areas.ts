@@ -1,0 +1,31 @@
+/** Compares a node's kernel log with its baseline, and weighs its crashes. */
+import { describeBootFindings, judgeBootFindings } from '../../model/cluster/boot-history.ts';
+import { formatNewKernelErrors, listNewKernelErrors } from '../../model/cluster/kernel-messages.ts';
+import type { NodeReadings } from '../../model/cluster/node-health.ts';
+import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+
+export function compareKernelLog(question: NodeHealthQuestion, { kernelErrors: log }: NodeReadings): readonly Difference[] {
+  const { node, moment, baseline, config, mayHaveRebooted, acceptedKernelErrors = [] } = question;
+  const { kernelErrors: known } = baseline;
+  const isOnlyWarning = config.kernel_errors === 'warn';
+  // Without a reboot the kernel is the old one, so what it logs after the node's turn says nothing about the update.
+  if (known === undefined || (isVerified(question) && (!mayHaveRebooted || (isOnlyWarning && !log.known)))) return [];
+  const describe = (kernelErrors: readonly string[], more: Pick<Difference, 'weight' | 'key'>) =>
+    kernelErrors.length === 0 ? [] : [{ headline: formatNewKernelErrors(node, kernelErrors), kernelErrors, ...more }];
+  return compareReading('kernel-log', log, (lines) => {
+    const errors = listNewKernelErrors(known, lines);
+    const open = errors.filter((line) => !acceptedKernelErrors.includes(line));
+    const accepted = errors.filter((line) => acceptedKernelErrors.includes(line));
+    // After manual maintenance, new errors are accepted by id, together with all other differences.
+    const key = moment === 'undrain' ? ({ key: { kind: 'kernel-errors', names: open } } as const) : {};
+    return [...describe(open, { ...key, ...warnIf(isOnlyWarning) }), ...describe(accepted, { weight: 'accepted' })];
+  });
+}
+
+/** Over days, a single crash may be a power cut. So soon after a new kernel as in the same run, that kernel is the likelier cause. */
+export function compareBoots({ moment, observed: { boots } }: NodeHealthQuestion): readonly Difference[] {
+  if (boots === undefined) return [];
+  const crashes = judgeBootFindings(boots);
+  if (crashes === 'none') return [];
+  return [{ area: 'boot', headline: describeBootFindings(boots), ...warnIf(moment === 'later-run' && crashes !== 'repeated') }];
+}

@@ -1,0 +1,120 @@
+/** Decides which nodes stay watched after their turn, and asks the verdict about them from the cluster state. */
+import { isNodeExcluded } from '../config/node-settings.ts';
+import type { Config } from '../config/schema.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { NodeHealthVerdict, NodeObservation } from '../model/cluster/node-health.ts';
+import type { NodeFacts } from '../model/cluster/node.ts';
+import { listKernelRecords, type KernelRecord } from '../model/cluster/update-trials.ts';
+import { compareVersions } from '../model/packages/version.ts';
+import type { NodeHealthBaseline } from '../model/plan/step.ts';
+import { knownValue, unknownValue, valueOrDefault } from '../model/query-result.ts';
+import { judgeNodeHealth } from './node-health.ts';
+import type { UnchangedNode } from './node-health/question.ts';
+
+/** A node that runs a kernel from a run, which other nodes do not run yet. */
+export interface WatchedNode {
+  readonly record: KernelRecord;
+  readonly verdict: NodeHealthVerdict;
+}
+
+/** A node has its services, storages and Ceph daemons back within this time after a boot. */
+const startUpS = 300;
+const emptyBaseline: NodeHealthBaseline = { bootId: '', failedUnits: [], activeServices: [], storages: [] };
+
+/** @param run - The current run, if there is one. */
+export function listWatchedNodes(cluster: ClusterState, config: Config, run?: string): readonly WatchedNode[] {
+  return listWatchedRecords(cluster, config, run).map(({ record, node }) => ({
+    record,
+    verdict: doubtWhileBooting(judgeNodeByRecord(node, record, cluster, config, run), node),
+  }));
+}
+
+export function judgeNodeByRecord(
+  node: NodeFacts,
+  record: KernelRecord,
+  cluster: ClusterState,
+  config: Config,
+  run?: string,
+): NodeHealthVerdict {
+  const verdict = judgeNodeHealth({
+    node: node.name,
+    moment: record.run === run ? 'same-run' : 'later-run',
+    baseline: record.baseline ?? emptyBaseline,
+    observed: observeNodeInCluster(node, cluster),
+    config,
+    mayHaveRebooted: true,
+    unchangedNodes: cluster.nodes.filter((other) => other.online && runsOlderKernel(other, record.kernel)).map(toUnchangedNode),
+    acceptedIds: record.acceptedIds,
+  });
+  return record.baseline === undefined ? keepOnlyBoots(verdict) : verdict;
+}
+
+/** A node that has gone back to an older kernel, or on to a later one, says nothing more about the recorded one. */
+export function listWatchedRecords(
+  cluster: Pick<ClusterState, 'nodes' | 'updateTrials' | 'lock'>,
+  config: Config,
+  run?: string,
+): readonly { readonly record: KernelRecord; readonly node: NodeFacts }[] {
+  const lock = valueOrDefault(cluster.lock, 'free');
+  return listKernelRecords(cluster).flatMap((record) => {
+    const node = cluster.nodes.find(({ name }) => name === record.node);
+    if (node === undefined) return [];
+    const isVerified = record.stage === 'verified';
+    const isInTurn = !isVerified && (record.run === run || (lock !== 'free' && lock.run === record.run));
+    const running = getRunningKernel(node);
+    const mayRunIt = running === undefined ? isVerified : running === record.kernel;
+    const isAwaited = cluster.nodes.some(
+      (other) =>
+        other !== node &&
+        !isNodeExcluded(config, other.name) &&
+        (getRunningKernel(other) === undefined || runsOlderKernel(other, record.kernel)),
+    );
+    return mayRunIt && isAwaited && !isInTurn ? [{ record, node }] : [];
+  });
+}
+
+export function observeNodeInCluster({ name, host, online }: NodeFacts, cluster: ClusterState): NodeObservation {
+  return {
+    host: host.answered ? knownValue(host.facts) : unknownValue(host.why),
+    membership: cluster.membership.kind === 'lone' ? 'standalone' : online ? 'member' : 'offline',
+    storages: cluster.storages,
+    ceph: cluster.ceph,
+    boots: cluster.bootFindings?.[name],
+  };
+}
+
+export function toUnchangedNode({ name, host }: NodeFacts): UnchangedNode {
+  return { name, corosyncLinks: host.answered ? valueOrDefault(host.facts.corosyncLinks, undefined) : undefined };
+}
+
+function getRunningKernel({ host }: NodeFacts): string | undefined {
+  return host.answered && host.facts.kernel.known ? host.facts.kernel.value.running : undefined;
+}
+
+function runsOlderKernel(node: NodeFacts, kernel: string): boolean {
+  const running = getRunningKernel(node);
+  return running !== undefined && compareVersions(running, kernel) < 0;
+}
+
+/** Releases up to 0.5.0 stored no baseline with a kernel, so only what needs none can be judged. */
+function keepOnlyBoots({ problems, warnings }: NodeHealthVerdict): NodeHealthVerdict {
+  return {
+    problems: problems.filter(({ area }) => area === 'boot' || area === 'membership'),
+    warnings: warnings.filter(({ area }) => area === 'boot'),
+    accepted: [],
+  };
+}
+
+/** While a node starts or shuts down, what it lacks is no evidence against its kernel, and no proof of health either. */
+function doubtWhileBooting(verdict: NodeHealthVerdict, { name, host }: NodeFacts): NodeHealthVerdict {
+  if (!host.answered) return verdict;
+  const { uptimeS, isShuttingDown } = host.facts;
+  const isRebooting = valueOrDefault(uptimeS, Infinity) < startUpS || (isShuttingDown?.known === true && isShuttingDown.value);
+  if (!isRebooting) return verdict;
+  const problems = verdict.problems.map((problem) =>
+    problem.area === 'boot' || problem.area === 'kernel-log'
+      ? problem
+      : { ...problem, headline: `${problem.headline} (${name} may still be rebooting)`, isUnknown: true as const },
+  );
+  return { ...verdict, problems };
+}

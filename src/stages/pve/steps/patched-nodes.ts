@@ -1,0 +1,264 @@
+/**
+ * Asks the verdict about the nodes that this run has patched: before each further node or reboot, while guests return, and at the end. A
+ * driver may fail only under load, and Ceph needs some 20 s to notice a lost OSD, so a node can get worse after it has rejoined.
+ */
+import { isNodeExcluded } from '../../../config/node-settings.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
+import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../gates/failed-kernels.ts';
+import { judgeNodeHealth } from '../../../gates/node-health.ts';
+import { observeNodeInCluster, toUnchangedNode } from '../../../gates/watched-nodes.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
+import type { NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
+import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { buildNodeStepId } from '../../../model/plan/step.ts';
+import { listAcceptedIds } from '../../../model/run/acceptance.ts';
+import type { Finding } from '../../../model/run/finding.ts';
+import type { HealthProblem } from '../../../model/run/health.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import {
+  observeNodes,
+  readStorageStates,
+  withStorageStates,
+  type ObservedNode,
+  type StorageStatesByNode,
+} from '../discovery/node-health.ts';
+import { readRecordedTrials } from '../discovery/update-trials.ts';
+import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kernel-records.ts';
+
+interface PatchedNode extends ObservedNode {
+  readonly hasRebooted: boolean;
+}
+
+interface JudgedNode extends PatchedNode {
+  readonly verdict: NodeHealthVerdict;
+}
+
+/** Lists the nodes that have passed their `rejoin` step. Journals of every release have the baseline there. */
+function listPatchedNodes(trials: Pick<ClusterState, 'updateTrials'>, context: RunContext): readonly PatchedNode[] {
+  const { steps, run } = context.state();
+  return [...steps.values()].flatMap(({ step, status }) => {
+    if (step.kind !== 'rejoin' || status !== 'done') return [];
+    const { node, before: baseline } = step;
+    const reboot = steps.get(buildNodeStepId(node, 'reboot'));
+    const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
+    const record = listKernelRecords(trials).find((other) => other.node === node && other.run === run && other.kernel === kernel);
+    return [{ node, baseline, record, hasRebooted: reboot !== undefined }];
+  });
+}
+
+/** @param areGuestsReturning - A guest that has just been started may be a storage server that is still booting. */
+function judge(
+  patched: PatchedNode,
+  observed: NodeObservation,
+  cluster: ClusterState,
+  context: RunContext,
+  areGuestsReturning = false,
+): JudgedNode {
+  const state = context.state();
+  const { steps, temporaryChanges, acceptedKernelErrors } = state;
+  const isUnchanged = (name: string) => (steps.get(buildNodeStepId(name, 'upgrade'))?.status ?? 'waiting') === 'waiting';
+  const verdict = judgeNodeHealth({
+    node: patched.node,
+    moment: 'same-run',
+    baseline: patched.baseline,
+    observed,
+    config: context.runtime.config,
+    mayHaveRebooted: patched.hasRebooted,
+    unchangedNodes: cluster.nodes.filter(({ name, online }) => online && name !== patched.node && isUnchanged(name)).map(toUnchangedNode),
+    temporaryChanges,
+    hasStoppedGuests: areGuestsReturning || listVmidsAwaitingStart(temporaryChanges).length > 0,
+    acceptedIds: listAcceptedIds(state),
+    acceptedKernelErrors,
+  });
+  return { ...patched, verdict };
+}
+
+/**
+ * Judges the patched nodes other than `next` by a cluster state. A node that is off is left to the check `online`, and so are all nodes
+ * if the local one has lost its quorum.
+ */
+function judgeInCluster(next: string, cluster: ClusterState, context: RunContext): readonly JudgedNode[] {
+  const { membership } = cluster;
+  if (membership.kind === 'cluster' && membership.quorum.known && !membership.quorum.value.quorate) return [];
+  return listPatchedNodes(cluster, context).flatMap((patched) => {
+    const node = cluster.nodes.find(({ name }) => name === patched.node);
+    if (node === undefined || node.name === next) return [];
+    const isOff = !node.online && (!node.host.answered || isNodeExcluded(context.runtime.config, node.name));
+    return isOff ? [] : [judge(patched, observeNodeInCluster(node, cluster), cluster, context)];
+  });
+}
+
+/**
+ * Lists what keeps the run from going on to another node, and may clear while it waits. Kernel errors and crashes do not clear, so they are
+ * left to `assertNoNewKernelErrors` and the check `failed-kernel`.
+ */
+export function listWorsenedNodeFindings(
+  next: string,
+  cluster: ClusterState,
+  states: StorageStatesByNode,
+  context: RunContext,
+): readonly Finding[] {
+  return judgeInCluster(next, { ...cluster, storages: withStorageStates(cluster.storages, states) }, context).flatMap((judged) =>
+    judged.verdict.problems.filter((problem) => !isLasting(problem)).map((problem) => toFinding(problem, judged, context)),
+  );
+}
+
+export function readStoragesOfPatchedNodes(context: RunContext): Promise<StorageStatesByNode> {
+  const online = context.getClusterState().nodes.filter(({ host }) => host.answered);
+  const patched = listPatchedNodes({}, context).filter(({ node }) => online.some(({ name }) => name === node));
+  return readStorageStates(
+    patched.map(({ node }) => node),
+    context,
+  );
+}
+
+function isLasting({ area, kernelErrors }: NodeProblem): boolean {
+  return area === 'boot' || kernelErrors !== undefined;
+}
+
+function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: PatchedNode, context: RunContext): Finding {
+  const { node, record } = patched;
+  if (isUnknown === true)
+    return {
+      check: 'node-health',
+      severity: 'unknown',
+      subject: node,
+      headline: `cannot tell whether ${node} is still healthy after its update`,
+      evidence: headline,
+      advice: area === 'kernel-log' ? `check journalctl -k on ${node}, or set "kernel_errors: warn"` : `investigate the cause on ${node}`,
+    };
+  const repair = area === 'ceph' ? findCephRepair(node, record !== undefined) : 'fix the problems listed above';
+  return {
+    check: 'node-health',
+    severity: 'blocker',
+    subject: node,
+    headline: `${node} got worse after its update: ${headline}`,
+    evidence: `${headline}; ${describeSuspects(patched, context)}`,
+    advice: record === undefined ? repair : `${repair}; ${formatKernelRollbackAdvice(record)}`,
+    ...omitUndefined({ key }),
+  };
+}
+
+/** After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data. */
+function findCephRepair(node: string, hasNewKernel: boolean): string {
+  const inspect = `see ceph health detail, and check the daemons and Ceph's networks on ${node}`;
+  return hasNewKernel ? inspect : `${inspect}; if a disk has failed, run ceph osd out ID and let Ceph recover`;
+}
+
+function describeSuspects({ node, record }: PatchedNode, context: RunContext): string {
+  if (record !== undefined) return formatSuspectPackages(record);
+  const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
+  const names = upgrade?.kind === 'upgrade' ? upgrade.set.changes.map(({ name }) => name) : [];
+  return `suspect: ${names.length === 0 ? 'its reboot or maintenance' : formatShortList(names)}`;
+}
+
+/**
+ * Pauses at once if a patched node has logged new kernel errors.
+ *
+ * @param next The node that the run is about to patch or reboot.
+ * @throws PauseError
+ */
+export async function assertNoNewKernelErrors(next: string, cluster: ClusterState, context: RunContext): Promise<void> {
+  for (const judged of judgeInCluster(next, cluster, context)) {
+    await logWarnings(judged, ['kernel-log'], context);
+    const pause = await findKernelErrorPause(judged, `${next} has to wait`, context);
+    if (pause !== undefined) throw pause;
+  }
+}
+
+async function findKernelErrorPause(
+  { node, verdict }: JudgedNode,
+  consequence: string,
+  context: RunContext,
+): Promise<PauseError | undefined> {
+  const { headline, kernelErrors } = verdict.problems.find((problem) => problem.kernelErrors !== undefined) ?? {};
+  if (headline === undefined || kernelErrors === undefined) return undefined;
+  const pause = new PauseError('node.kernel-error', {
+    headline: `the kernel of ${node} has logged new errors since its turn, so ${consequence}`,
+    evidence: headline,
+    advice: `review them with journalctl -k -p err on ${node}; if they are harmless: proxroll resume`,
+    kernelErrors,
+  });
+  return addKernelAdvice(pause, await recordKernelFailure(node, { cause: 'errors', detail: headline }, context));
+}
+
+async function logWarnings({ node, verdict }: JudgedNode, areas: readonly NodeProblem['area'][], context: RunContext): Promise<void> {
+  for (const { area, headline } of verdict.warnings.filter((warning) => areas.includes(warning.area))) {
+    const { steps, warnings } = context.state();
+    const rejoin = steps.get(buildNodeStepId(node, 'rejoin'));
+    if ((rejoin?.status === 'done' && rejoin.detail === headline) || warnings.some((warning) => warning.headline === headline)) continue;
+    const command = area === 'kernel-log' ? 'journalctl -k -p err' : area === 'pool' ? 'zpool status' : 'pvesm status';
+    await context.record({ type: 'warned', subject: node, headline, advice: `on ${node}: ${command}` });
+  }
+}
+
+async function readPatchedNodes(context: RunContext): Promise<readonly PatchedNode[]> {
+  return listPatchedNodes(await readRecordedTrials(context.runtime.ports.store), context);
+}
+
+/** Returns a pause if a node has got worse since it rejoined, so that no more guests are moved onto it. It does not wait. */
+export async function findWorsenedNodePause(node: string, context: RunContext): Promise<PauseError | undefined> {
+  const [patched] = await observeNodes(
+    (await readPatchedNodes(context)).filter((other) => other.node === node),
+    context,
+  );
+  if (patched === undefined) return undefined;
+  const judged = judge(patched, patched.observed, context.getClusterState(), context, true);
+  // What cannot be read now is read again before the next node, and at the end.
+  const problems = judged.verdict.problems.filter((problem) => problem.isUnknown !== true && problem.kernelErrors === undefined);
+  if (problems.length === 0) return findKernelErrorPause(judged, 'no more guests return to it', context);
+  const findings = problems.map((problem) => toFinding(problem, judged, context));
+  const offered = applyAcceptances(findings, [], 'resume');
+  const acceptable = listAcceptableFindings(offered);
+  return new PauseError('check.blocked', {
+    headline: offered.map(({ headline }) => headline).join('; '),
+    evidence: offered.map(({ evidence }) => evidence).join('; '),
+    advice: `${[...new Set(offered.map(({ advice }) => advice))].join('; ')}; then: proxroll resume`,
+    ...(acceptable.length === 0 ? {} : { acceptable }),
+  });
+}
+
+/** Within this time the cluster shows whether the other nodes have lost a storage too. */
+const finalTimeoutMs = 2 * 60_000;
+
+/** Reports the patched nodes that are worse at the end of the run, and records for later runs what they could not see themselves. */
+export async function listFinalNodeProblems(context: RunContext): Promise<readonly HealthProblem[]> {
+  const patched = await readPatchedNodes(context);
+  const poll = async (): Promise<PollResult<readonly JudgedNode[]>> => {
+    const [all, states] = await Promise.all([observeNodes(patched, context), readStoragesOfPatchedNodes(context)]);
+    const nodes = all.map(({ observed, ...one }) =>
+      judge(one, { ...observed, storages: withStorageStates(observed.storages, states) }, context.getClusterState(), context),
+    );
+    const mayClear = nodes.some(({ verdict }) => verdict.problems.some((problem) => !isLasting(problem) && problem.area !== 'membership'));
+    // A cancellation, also for a rollback, is not kept waiting.
+    return mayClear && (await context.readControlRequest()) !== 'stop'
+      ? { waitingFor: 'the patched nodes to be as before', onTimeout: () => nodes }
+      : { value: nodes };
+  };
+  const reports: HealthProblem[] = [];
+  for (const judged of await waitUntil({ purpose: 'report', timeoutMs: finalTimeoutMs, pollMs: 10_000, poll }, context)) {
+    await logWarnings(judged, ['kernel-log', 'storage', 'pool', 'redundancy'], context);
+    await recordAcceptances(judged.node, context);
+    if (judged.verdict.problems.length > 0) reports.push({ subject: judged.node, problem: await reportProblems(judged, context) });
+  }
+  return reports;
+}
+
+async function reportProblems(judged: JudgedNode, context: RunContext): Promise<string> {
+  const { node, record, verdict } = judged;
+  for (const { area, headline } of verdict.problems.filter(isLasting))
+    await recordKernelFailure(node, { cause: area === 'boot' ? 'went-down' : 'errors', detail: headline }, context);
+  const texts = verdict.problems.map(({ headline, kernelErrors, isUnknown }) => {
+    if (kernelErrors !== undefined) return `its kernel has logged new errors: ${formatFirstErrors(kernelErrors)}`;
+    return isUnknown === true ? `it could not be checked (${headline})` : headline;
+  });
+  const isWorse = verdict.problems.some(({ isUnknown }) => isUnknown !== true);
+  const blame = [describeSuspects(judged, context), ...(record === undefined ? [] : [formatKernelRollbackAdvice(record)])];
+  return [...new Set(texts), ...(isWorse ? blame : [])].join('; ');
+}

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { listWatchedNodes } from '../../src/gates/watched-nodes.ts';
+import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
+import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
+import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
+import { clusterState, config, emptyPackageSet, node } from '../builders.ts';
+
+const [old, current, later] = ['6.14.11-4-pve', '6.17.4-2-pve', '6.17.9-1-pve'];
+const baseline = { bootId: 'a', failedUnits: [], activeServices: ['pveproxy'], storages: [] };
+const stored: KernelRecord = { node: 'pve3', kernel: current, run: 'first', stage: 'verified', bootId: 'b', companions: [], baseline };
+const kernel = (running: string, expected = running) => knownValue({ running, expected, pinned: false, installed: [running, expected] });
+const silent = { answered: false, code: 'unreachable', why: 'no route' } as const;
+const crash = { bootId: 'b', endedAtMs: 0 };
+
+interface Situation {
+  readonly record?: Partial<KernelRecord>;
+  readonly facts?: Partial<HostFacts>;
+  readonly pve3?: Partial<NodeFacts>;
+  readonly pve1?: HostFacts['kernel'];
+  readonly state?: Partial<ClusterState>;
+  readonly keys?: object;
+  readonly run?: string;
+}
+
+/** By default, pveproxy has failed on pve3, and pve1 runs the old kernel. */
+function build({ record, facts, pve3, pve1 = kernel(old), state }: Situation): ClusterState {
+  const pending = knownValue(emptyPackageSet);
+  const worse = { pending, kernel: kernel(current), uptimeS: knownValue(300), services: knownValue({ pveproxy: 'failed' }), ...facts };
+  const nodes = [node('pve1', { facts: { pending, kernel: pve1 } }), node('pve3', { facts: worse, ...pve3 })];
+  return { ...clusterState({ nodes }), updateTrials: knownValue({ kernels: [{ ...stored, ...record }], canaries: [] }), ...state };
+}
+
+const healthy = { services: knownValue({ pveproxy: 'active' }) };
+const lock = knownValue({ node: 'pve1', run: 'first', bootId: 'a', sinceMs: 0 });
+
+const table: readonly (readonly [string, Situation, (readonly string[])?])[] = [
+  ['a node that got worse', {}, ['service']],
+  ['a healthy node', { facts: healthy }, []],
+  ['a kernel that every node runs', { pve1: kernel(current) }],
+  ['a kernel that the others have left behind', { pve1: kernel(later) }],
+  ['a kernel that another node may lack', { pve1: unknownValue('timeout') }, ['service']],
+  ['a kernel that only an excluded node lacks', { keys: { nodes: { pve1: { patch: false } } } }],
+  ['a node that was rolled back', { facts: { kernel: kernel(old) } }],
+  ['a node with a later kernel', { facts: { kernel: kernel(later) } }],
+  ['a node that has left the cluster', { record: { node: 'pve9' } }],
+  ['a node that does not answer', { pve3: { host: silent } }, ['unknown membership']],
+  ['a silent node that never booted the kernel', { pve3: { host: silent }, record: { stage: 'planned' } }],
+  ['a kernel that a person has booted', { record: { stage: 'planned' } }, ['service']],
+  ['the node whose turn it is', { record: { stage: 'rebooting' }, run: 'first' }],
+  ['the node that another process is patching', { record: { stage: 'rebooting' }, state: { lock } }],
+  ['an earlier node of a run in another process', { state: { lock } }, ['service']],
+  ['a node that has just booted', { facts: { uptimeS: knownValue(299) } }, ['unknown service']],
+  ['a node that is shutting down', { facts: { isShuttingDown: knownValue(true) } }, ['unknown service']],
+  ['a problem that its run has accepted', { record: { acceptedIds: ['pve3/unit/pveproxy.service'] } }, []],
+  ['a stopped service in a later run', { facts: { services: knownValue({ pveproxy: 'inactive' }) }, run: 'second' }, []],
+  ['a stopped service in the same run', { facts: { services: knownValue({ pveproxy: 'inactive' }) }, run: 'first' }, ['service']],
+  ['a record of 0.5.0', { record: { baseline: undefined }, facts: { zfs: unknownValue('timeout') } }, []],
+  [
+    'crashes with a record of 0.5.0, right after the last one',
+    {
+      record: { baseline: undefined },
+      facts: { uptimeS: knownValue(9) },
+      state: { bootFindings: { pve3: { unexplained: [crash, crash] } } },
+    },
+    ['boot'],
+  ],
+];
+
+for (const [description, situation, expected] of table)
+  test(`${expected === undefined ? 'does not watch' : 'judges'} ${description}`, () =>
+    assert.deepEqual(
+      listWatchedNodes(build(situation), config(situation.keys), situation.run).map(({ verdict }) =>
+        verdict.problems.map(({ area, isUnknown }) => (isUnknown === true ? `unknown ${area}` : area)),
+      ),
+      expected === undefined ? [] : [expected],
+    ));
+
+const due = kernel(old, current);
+const suspect = 'suspect: kernel 6.17.4-2-pve';
+
+const findings: readonly (readonly [string, Situation, readonly string[]])[] = [
+  ['says nothing about a healthy node', { facts: healthy, pve1: due }, []],
+  [
+    'warns if no node is about to get the kernel',
+    {},
+    [`node-health warning: pve3 got worse on kernel 6.17.4-2-pve | pveproxy on pve3 is failed; ${suspect}`],
+  ],
+  [
+    'blocks, and does not warn as well, if another node would boot the kernel',
+    { pve1: due },
+    [
+      `failed-kernel blocker: kernel 6.17.4-2-pve has failed on pve3, and pve1 would boot it | pve3: pveproxy on pve3 is failed; ${suspect}`,
+    ],
+  ],
+  [
+    'blocks if the node cannot be checked',
+    { pve1: due, pve3: { host: silent } },
+    [`failed-kernel blocker: kernel 6.17.4-2-pve may have failed on pve3, and pve1 would boot it | pve3: no route; ${suspect}`],
+  ],
+  [
+    'only warns about an excluded node that is off',
+    { pve1: due, pve3: { host: silent, online: false }, keys: { nodes: { pve3: { patch: false } } } },
+    [`node-health warning: pve3 may have got worse on kernel 6.17.4-2-pve | no route; ${suspect}`],
+  ],
+  [
+    'only warns about one crash',
+    { pve1: due, facts: healthy, state: { bootFindings: { pve3: { unexplained: [crash] } } } },
+    [
+      `node-health warning: pve3 may have got worse on kernel 6.17.4-2-pve | it has gone down once without a shutdown, last in boot b; ${suspect}`,
+    ],
+  ],
+];
+
+for (const [title, situation, expected] of findings)
+  test(`the checks: ${title}`, () =>
+    assert.deepEqual(
+      runPreflightChecks(build(situation), config(situation.keys), { when: 'start' })
+        .filter(({ check }) => check === 'node-health' || check === 'failed-kernel')
+        .map(({ check, severity, headline, evidence }) => `${check} ${severity}: ${headline} | ${evidence}`),
+      expected,
+    ));

@@ -1,0 +1,75 @@
+/** Whole runs in which a node gets worse after it has rejoined. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ScenarioResult } from '../../../sim/scenario/runner.ts';
+import { runInlineScenario } from '../../engine/harness.ts';
+
+const run = (yaml: string) => runInlineScenario(`intent: A node that got worse must hold its update back\nworld: three-nodes\n${yaml}`);
+const regression = (fields: string) => `{ when: start, kernel: 6.17.4-2-pve, regression: ${fields} }`;
+const listPauses = ({ history }: ScenarioResult) => history.journal.flatMap(({ event }) => (event.type === 'run.paused' ? [event] : []));
+const getBlockers = ({ ending }: ScenarioResult) => ('blockers' in ending ? ending.blockers : undefined);
+
+/** The first run patches pve3, and the timer starts a run for pve2 a week later. */
+const twoRuns = 'due: [pve2, pve3]\ntargets: [pve3]\nweeks: 2\n';
+
+test('a storage that is lost after a turn pauses the run, and its acceptance lets the run finish as healthy', async () => {
+  const result = await run(`due: [pve2, pve3]
+config: { after_first_node: wait }
+do:
+  - { when: +1m after run paused, node: pve3, loses-storage: shared }
+  - { when: +5m after run paused, person: resumes }
+  - { when: +20m after run paused, person: accepts, findings: [pve3/storage/shared] }
+expect: { run: finished, nodes: { pve2: { reboots: 1 } } }`);
+  const { headline, evidence, acceptable } = listPauses(result)[1] ?? {};
+  assert.equal(headline, 'pve3 got worse after its update: storage shared is not available on pve3');
+  assert.equal(evidence, 'storage shared is not available on pve3; suspect: kernel 6.17.4-2-pve');
+  assert.deepEqual(
+    acceptable?.map(({ id }) => id),
+    ['pve3/storage/shared'],
+  );
+  const end = result.events.at(-1);
+  assert.deepEqual(end?.type === 'run.finished' && (end.unhealthy ?? []), []);
+});
+
+test('a pool that degrades during the next drain keeps that node from rebooting', async () => {
+  await run(`due: [pve2, pve3]
+nodes: { pve3: { zfs: healthy } }
+do: [${regression('loses-a-pool-disk, after: 80s')}]
+expect: { run: paused, pause: check.blocked, nodes: { pve2: { reboots: 0, packages-pending: 0 } } }`);
+});
+
+test('a last node that gets worse makes the run unhealthy', async () => {
+  const { events } = await run(`due: [pve2]
+do: [{ when: pve/pve2/return done, node: pve2, loses-storage: shared }]
+expect: { run: finished }`);
+  const end = events.at(-1);
+  assert.deepEqual(end?.type === 'run.finished' && end.unhealthy, [
+    {
+      subject: 'pve2',
+      problem:
+        'storage shared is not available on pve2; suspect: kernel 6.17.4-2-pve; to keep that kernel off all nodes: proxroll rollback pve2',
+    },
+  ]);
+});
+
+for (const symptom of ['fails-unit, unit: pveproxy, after: 2d', 'loses-a-pool-disk, after: 2d', 'crashes, after: 2d'])
+  test(`a kernel that ${symptom} is kept from the next run`, async () => {
+    const result = await run(`${twoRuns}nodes: { pve3: { zfs: healthy } }
+do: [${regression(symptom)}]
+expect: { run: blocked, nodes: { pve2: { reboots: 0 } } }`);
+    assert.deepEqual(getBlockers(result), ['kernel 6.17.4-2-pve has failed on pve3, and pve2 would boot it']);
+  });
+
+test('one crash and a reboot by a person do not hold the kernel back', async () => {
+  await run(`${twoRuns}do:
+  - { when: +2d after start, node: pve3, does: power-cycles }
+  - { when: +3d after start, person: reboots-node, node: pve3 }
+expect: { run: finished, nodes: { pve2: { reboots: 1 } } }`);
+});
+
+test('a rollback ends the suspicion, and the next run patches the other node without that kernel', async () => {
+  await run(`${twoRuns}do:
+  - ${regression('fails-unit, unit: pveproxy, after: 2d')}
+  - { when: +3d after start, person: rolls-back, node: pve3 }
+expect: { run: finished, nodes: { each: { kernel: 6.14.11-4-pve }, pve2: { reboots: 1 } } }`);
+});
