@@ -1,6 +1,8 @@
 /** The gates, the executor and the decisions about guests. */
 import type { AreaGroup } from './group.ts';
 
+const nodeHealthTable = 'test/gates/node-health.test.ts';
+
 export const decisionsGroup: AreaGroup = {
   name: 'decisions',
   requiredPercent: 95,
@@ -21,5 +23,11 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],
+    'gates/node-health/cluster-areas': [nodeHealthTable],
+    'gates/node-health/disk-areas': [nodeHealthTable],
+    'gates/node-health/kernel-areas': [nodeHealthTable],
+    'gates/node-health/network-areas': [nodeHealthTable],
+    'gates/node-health/question': [nodeHealthTable],
+    'gates/node-health/service-areas': [nodeHealthTable],
   },
 };

@@ -12,6 +12,8 @@ export const nodeChecksGroup: AreaGroup = {
     'stages/pve/checks/nodes/boot': [tables],
     'stages/pve/checks/nodes/disk-space': [tables],
     'stages/pve/checks/nodes/dpkg': [tables, aptSituations],
+    'stages/pve/checks/nodes/failed-kernels': ['test/gates/watched-nodes.test.ts'],
+    'stages/pve/checks/nodes/node-health': ['test/gates/watched-nodes.test.ts'],
     'stages/pve/checks/nodes/packages': [tables, aptSituations],
     'stages/pve/checks/nodes/repositories': [tables, aptSituations],
     'stages/pve/checks/nodes/services': [tables],
