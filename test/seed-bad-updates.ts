@@ -24,7 +24,8 @@ export function drawCanaries(seed: number, drawn: SeedWorld): SeedWorld {
 export function drawBadKernel(seed: number, { nodes }: WorldSpec): readonly Action[] {
   const stream = new SeededRandom(seed).stream('bad kernel');
   const due = Object.entries(nodes).flatMap(([node, { newKernel }]) => (newKernel === undefined ? [] : [{ node, kernel: newKernel }]));
-  if (due.length < 2 || !stream.chance(0.2)) return [];
+  if (due.length < 2) return [];
+  if (!stream.chance(0.2)) return drawBadDriver(seed, nodes, stream.pick(due).kernel);
   const { node, kernel } = stream.pick(due);
   const says = 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang';
   return [
@@ -34,4 +35,18 @@ export function drawBadKernel(seed: number, { nodes }: WorldSpec): readonly Acti
       { when: `pve/${node}/rejoin done`, person: 'pins-previous-kernel', node },
     ]),
   ];
+}
+
+/** In a tenth of the other worlds, the kernel breaks a part of each node that boots it. Only a rollback repairs that. */
+function drawBadDriver(seed: number, nodes: WorldSpec['nodes'], kernel: string): readonly Action[] {
+  const stream = new SeededRandom(seed).stream('bad driver');
+  if (!stream.chance(0.1)) return [];
+  const hasOsds = Object.values(nodes).some(({ osds = [] }) => osds.length > 0);
+  const symptoms: readonly Action[] = [
+    { regression: 'loses-a-pool-disk' },
+    { regression: 'stays-outside-the-cluster' },
+    { regression: 'loses-link', link: 'vmbr0' },
+    { regression: 'fails-unit', unit: 'pveproxy' },
+  ];
+  return [{ when: 'start', kernel, ...(hasOsds && stream.chance(0.5) ? { regression: 'osds-do-not-start' } : stream.pick(symptoms)) }];
 }

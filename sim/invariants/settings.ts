@@ -272,7 +272,11 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
     const keepsPin =
       world.node(node).pinnedKernel === event.change.before &&
       facts.some((fact) => fact.index < at && getFaultEffect(fact.event, 'pins-kernel-back')?.node === node);
-    if (away && !whole && !keepsPin) return `the kernel of ${node} became its default before the node had rejoined the cluster`;
+    // So does the pin of a rollback.
+    const lastStep = journal.filter((entry) => entry.at <= at && entry.event.type === 'step.started').at(-1)?.event;
+    const isRolledBack = lastStep?.type === 'step.started' && lastStep.step === `pve/${node}/pin-kernel`;
+    if (away && !whole && !keepsPin && !isRolledBack)
+      return `the kernel of ${node} became its default before the node had rejoined the cluster`;
   }
   return undefined;
 }

@@ -65,7 +65,7 @@ export class SimOperator {
       injectFault(context, operatorFaults.acts({ kind: 'edits-config', config: this.#config }));
     }
     for (const problem of problems) this.rollbacks.onProblem(problem, context.world);
-    const refused = problems.some(({ kind }) => kind === 'blocker') ? this.rollbacks.requested : undefined;
+    const refused = problems.every(({ kind }) => kind === 'blocker') ? this.rollbacks.requested : undefined;
     const offered = refused === undefined ? this.#takeOfferedRollback(context, problems) : undefined;
     const decision = offered ?? (await this.#followAll(context, problems));
     // The operator repeats a refused rollback, unless proxroll has found nothing to go back to and offers no way to change that.
