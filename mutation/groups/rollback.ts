@@ -8,6 +8,7 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/pve/rollback/',
     'src/stages/pve/steps/rollback.ts',
     'src/stages/pve/plan/rollback-steps.ts',
+    'src/stages/pve/rollout/repair-turn.ts',
     'src/stages/pve/clients/boot/rollback-pin.ts',
     'src/engine/lifecycle/rollback-handover.ts',
     'src/cli/commands/rollback.ts',

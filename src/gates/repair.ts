@@ -7,7 +7,7 @@ import { uncleanPgCodes } from '../model/cluster/ceph-health-codes.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { NodeFacts, ZfsPoolFacts } from '../model/cluster/node.ts';
 import { knownValue } from '../model/query-result.ts';
-import { formatRollbackCommand, type Rollback } from '../model/run/rollback.ts';
+import type { Rollback } from '../model/run/rollback.ts';
 
 export interface RepairAssessment {
   /** True if the node answers over SSH but is no member of the cluster. It then has no vote to lose, and no guest can leave it. */
@@ -95,10 +95,4 @@ function omitCephDaemons(ceph: PresentCephFacts, node: string, lost: readonly Ce
     osdsByHost: { ...ceph.osdsByHost, [node]: (ceph.osdsByHost[node] ?? []).filter((id) => !isLost('osd', id)) },
     unsettledPgs: explainsOsds ? 0 : ceph.unsettledPgs,
   };
-}
-
-/** Says how to get a node back into the cluster, so that a rollback can lock it and store the rejection in /etc/pve. */
-export function formatAdviceWithoutQuorum(node: string, previousKernel: string): string {
-  const boot = `on ${node}: proxmox-boot-tool kernel pin ${previousKernel} --next-boot; then reboot ${node} (this stops its guests)`;
-  return `${boot}; then: ${formatRollbackCommand({ node })}`;
 }

@@ -15,6 +15,7 @@ import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.
 import { planAptRefreshSteps } from './rollout/waves.ts';
 import { applyAcceptances } from '../../gates/acceptance.ts';
 import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
+import { deferRebootBlockers } from './checks/rollback-checks.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
@@ -34,7 +35,7 @@ export const pveStage: NodePatchStage = {
     const rollback = config.rollback && formatRollbackArguments(toRollbackRequest(config.rollback));
     const command = rollback ?? (scope.temporaryChanges === undefined ? start : 'resume');
     const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
-    return hideFollowOnFindings(findings, cluster, config);
+    return deferRebootBlockers(hideFollowOnFindings(findings, cluster, config), cluster, config);
   },
   resolveRollback,
   predictStateAfterRevert,

@@ -3,6 +3,7 @@ import type { RepairAssessment } from '../../../gates/repair.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { describeZfsPoolProblem } from '../../../model/cluster/node.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
+import { formatRollbackCommand } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
 import type { FindingWithoutCheckName, PreflightContext } from './check-context.ts';
@@ -56,4 +57,16 @@ export function describeStrandedGuests(node: string, { cluster, config }: Prefli
       guests,
     },
   ];
+}
+
+/** The node has to get back into the cluster first. A pin for one boot leaves the lasting pin to the rollback, which lifts it again later. */
+export function describeRollbackWithoutQuorum(node: string, previousKernel: string): FindingWithoutCheckName {
+  const boot = `on ${node}: proxmox-boot-tool kernel pin ${previousKernel} --next-boot; then reboot ${node} (this stops its guests)`;
+  return {
+    severity: 'blocker',
+    subject: node,
+    headline: `${node} is outside the cluster, and the local node has no quorum`,
+    evidence: '/etc/pve is read-only, so the rollback can neither lock the cluster nor reject the kernel',
+    advice: `${boot}; then: ${formatRollbackCommand({ node })}`,
+  };
 }

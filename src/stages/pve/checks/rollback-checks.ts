@@ -1,6 +1,6 @@
 /** Decides how each check applies to `proxroll rollback`. The bad update may have damaged the node, which must not prevent the repair. */
 import type { Config } from '../../../config/schema.ts';
-import { assessRepair, formatAdviceWithoutQuorum } from '../../../gates/repair.ts';
+import { assessRepair } from '../../../gates/repair.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { Rollback } from '../../../model/run/rollback.ts';
@@ -9,6 +9,7 @@ import {
   describeDegradedPools,
   describeLostCephDaemons,
   describeNodeOutsideCluster,
+  describeRollbackWithoutQuorum,
   describeStrandedGuests,
   formatDamagedPoolAdvice,
 } from './repair-findings.ts';
@@ -103,8 +104,7 @@ function runCheckOnDamagedNode(
   }
   const findings = [runCheck(context)].flat();
   if (rollback.kind !== 'kernel' || !repair.isOutsideCluster) return findings;
-  if (!isQuorate(cluster))
-    return name === 'quorum' ? findings.map((finding) => ({ ...finding, advice: formatAdviceWithoutQuorum(node, rollback.to) })) : [];
+  if (!isQuorate(cluster)) return name === 'quorum' ? [describeRollbackWithoutQuorum(node, rollback.to)] : [];
   if (name === 'guest-state') return cluster.guests.known ? describeStrandedGuests(node, context) : findings;
   if (name === 'online') return findings.map((finding) => (finding.subject === node ? describeNodeOutsideCluster(node) : finding));
   if (name === 'ha') return findings.filter(({ subject }) => subject !== node || isInForeignMaintenance(node, context));
