@@ -27,7 +27,15 @@ import { readThinPools } from './thin-pools.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-guests.ts';
 import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
-import { noVotes, observeQuorum, listMemberHosts, buildMembership, addQdeviceGuest, buildNodeFacts } from './membership.ts';
+import {
+  noVotes,
+  observeQuorum,
+  listMemberHosts,
+  buildMembership,
+  addQdeviceGuest,
+  buildNodeFacts,
+  markDepartedMembers,
+} from './membership.ts';
 import { tryQueries, tryRead } from './try-read.ts';
 import { withVmMemorySetting } from '../../../model/guests/guest.ts';
 import { getAlertmanagerConfig } from '../../../config/sections/alertmanager.ts';
@@ -98,11 +106,12 @@ export async function discoverCluster(
     locateNameServers(resolvers, view, local, runtime.ports, previous?.nameServers),
     readThinPools(view, reachable, runtime.config),
   ]);
+  const remaining = await markDepartedMembers(members, nodes, local);
   const state: ClusterState = {
     takenAtMs: clock.now(),
     ownNode: members.ownNode,
-    membership: buildMembership(members, await addQdeviceGuest(quorum, view.macs, local), configured),
-    nodes: buildNodeFacts(members, configured, hosts, guests.nodes),
+    membership: buildMembership(remaining, await addQdeviceGuest(quorum, view.macs, local), configured),
+    nodes: buildNodeFacts(remaining, configured, hosts, guests.nodes),
     guests: mapQueryResult(guests.guests, (all) => withVmMemorySetting(all, runtime.config.vm_memory)),
     storages: guests.storages,
     ha: guests.ha,

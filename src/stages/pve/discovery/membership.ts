@@ -1,7 +1,7 @@
 /** Reads the quorum, and builds the list of cluster members with their votes. */
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { corosyncConfiguredVotesQuery, type CorosyncConfiguredVotes } from '../../../clients/proxmox/cluster/corosync-config.ts';
-import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
+import { readClusterMembers, type ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { arpTableQuery } from '../clients/neighbours.ts';
 import { qdeviceQuery } from '../../../clients/proxmox/pvesh.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
@@ -68,6 +68,20 @@ export function buildMembership(
 export function listMemberHosts(members: ClusterMemberList): readonly Host[] {
   if (members.kind === 'lone') return [{ name: members.ownNode, own: true }];
   return members.nodes.map((node) => buildNodeConnectionTarget(node, members.ownNode));
+}
+
+/** Reads the member list again if a member did not answer, because it may have left the cluster while its query timed out. */
+export async function markDepartedMembers(
+  members: ClusterMemberList,
+  hosts: readonly NodeFacts['host'][],
+  local: HostShell,
+): Promise<ClusterMemberList> {
+  if (members.kind === 'lone' || members.nodes.every(({ online }, index) => !online || hosts[index]?.answered === true)) return members;
+  const latest = await readClusterMembers(local);
+  if (latest.kind === 'lone') return members;
+  const isOnline = (name: string): boolean => latest.nodes.some((node) => node.name === name && node.online);
+  const nodes = members.nodes.map((node) => ({ ...node, online: node.online && isOnline(node.name) }));
+  return { ...members, quorate: members.quorate && latest.quorate, nodes };
 }
 
 export function buildNodeFacts(
