@@ -1,4 +1,5 @@
 /** Runs an agent through a scenario and returns its log, its outcome and any problems. */
+import { omitDeletedTargets } from '../operator/targets.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
@@ -248,7 +249,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       const { only, approved, trigger, drain } = scenario;
       // The operator repeats the targets until a run has begun. `proxroll resume` and the timer do not repeat them.
       // Each approval is for a plan with the same targets.
-      const targets = approved === 'stored' || (entries.length === 0 && !isTimerNext) ? scenario.targets : undefined;
+      const targets =
+        approved === 'stored' || (entries.length === 0 && !isTimerNext) ? omitDeletedTargets(scenario.targets, world) : undefined;
       const processContext: AgentProcessContext = {
         config,
         only,
