@@ -1,6 +1,6 @@
 /** Implements the steps that reject a bad version, pin the previous kernel, and lift that pin again. */
 import { runQueries, runQuery } from '../../../clients/core/query.ts';
-import { bootLoaderQuery, kernelPinsQuery } from '../../../clients/linux/kernel.ts';
+import { bootLoaderQuery, kernelPinsQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
 import { addRejections, readRejections, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
@@ -19,6 +19,7 @@ import {
   rollbackPinRecordQuery,
   setRollbackPin,
 } from '../clients/boot/rollback-pin.ts';
+import { readPinDuringTrial } from '../clients/boot/trial-pin.ts';
 import { getHostFacts } from '../discovery/node-selectors.ts';
 import { findKernelReplacingPin } from '../plan/kernel-pin.ts';
 import { findActiveKernelTrialBoot } from './kernel-trial.ts';
@@ -34,7 +35,8 @@ function describeFailedRejection(node: string): string {
 export const rejectHandler: StepHandler<RejectStep> = {
   run: async ({ node, versions, reason }, _remembered, context) => {
     const { shell, clock } = context.runtime.ports;
-    const origin = { reason, atMs: clock.now(), ...omitUndefined({ by: context.state().by }) };
+    const { by } = context.state().handover ?? context.state();
+    const origin = { reason, atMs: clock.now(), ...omitUndefined({ by }) };
     const rejections = versions.map((version) => ({ ...version, ...origin }));
     try {
       await addRejections(shell, rejections);
@@ -57,29 +59,38 @@ export const rejectHandler: StepHandler<RejectStep> = {
   onTimeout: createPauseOnTimeoutHandler('rollback.failed', describeFailedRejection, rejectionAdvice),
 };
 
-export const pinKernelHandler: StepHandler<PinKernelStep> = {
-  run: async (step, _remembered, context) => {
+/** `keepsPin` means that an administrator has pinned the same kernel since the plan. That pin stays theirs. */
+type PinDecision = { readonly keepsPin?: true };
+
+export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
+  remember: async (step, context) => {
+    const { id, node, kernel } = step;
+    const shell = getHostShell(context, node);
+    const pins = await runQuery(shell, kernelPinsQuery);
+    const isOwn = await isPinOwnOrThrow(step, pins, context);
+    // An earlier attempt may have set the pin without writing its record.
+    if (isOwn || pins.pinned !== kernel || context.state().steps.get(id)?.firstAtMs !== undefined) return {};
+    return (await readPinDuringTrial(shell, findActiveKernelTrialBoot(node, context))).owner === 'trial' ? {} : { keepsPin: true };
+  },
+  run: async (step, { keepsPin }, context) => {
     const { node, kernel } = step;
     const shell = getHostShell(context, node);
     const results = await runQueries(shell, { pins: kernelPinsQuery, loader: bootLoaderQuery });
     const pins = unwrapQueryResultOrThrow(results.pins);
+    await isPinOwnOrThrow(step, pins, context);
+    if (keepsPin === true && pins.pinned === kernel) return;
     const trial = findActiveKernelTrialBoot(node, context);
-    const own = unwrapQueryResultOrThrow(await readRollbackPin(shell, pins));
-    const foreign = pins.pinnedForNextBoot ?? ([kernel, own?.kernel, trial?.before].includes(pins.pinned) ? undefined : pins.pinned);
-    if (foreign !== undefined)
-      throw new PauseError('rollback.failed', {
-        headline: `someone has pinned another kernel on ${node} since the rollback was planned`,
-        evidence: `${foreign} is pinned`,
-        advice: `to keep that pin: proxroll cancel; or on ${node}: proxmox-boot-tool kernel unpin; then: proxroll resume`,
-      });
     if (trial !== undefined) await clearOneShotBootEntry(shell, trial.by);
     await setRollbackPin(shell, step, unwrapQueryResultOrThrow(results.loader));
     // Ending the trial in the usual way would make the bad kernel the default.
     if (trial !== undefined) await context.record({ type: 'change.reverted', change: trial });
   },
-  probe: async ({ node, kernel, badKernel }, _remembered, context) => {
+  probe: async ({ node, kernel, badKernel }, { keepsPin }, context) => {
     const shell = getHostShell(context, node);
-    const own = unwrapQueryResultOrThrow(await readRollbackPin(shell, await runQuery(shell, kernelPinsQuery)));
+    const pins = await runQuery(shell, kernelPinsQuery);
+    const own = unwrapQueryResultOrThrow(await readRollbackPin(shell, pins));
+    if (keepsPin === true && own === undefined && pins.pinned === kernel && pins.pinnedForNextBoot === undefined)
+      return { yes: true, detail: 'someone has pinned this kernel since the plan, and no run will lift that pin' };
     if (own?.kernel !== kernel || own.badKernel !== badKernel || findActiveKernelTrialBoot(node, context) !== undefined)
       return { yes: false, evidence: `${node} is not set to boot kernel ${kernel}`, again: true };
     // The plan has assumed that the pin copies the kernel, and the refresh only warns about a partition that it cannot write.
@@ -92,6 +103,23 @@ export const pinKernelHandler: StepHandler<PinKernelStep> = {
     (node) => `on ${node}: proxmox-boot-tool status, and repair what it reports; then: proxroll resume`,
   ),
 };
+
+/**
+ * Returns whether the pin in force is that of a rollback.
+ *
+ * @throws PauseError if someone has pinned another kernel than the step would.
+ */
+async function isPinOwnOrThrow({ node, kernel }: PinKernelStep, pins: KernelPins, context: RunContext): Promise<boolean> {
+  const own = unwrapQueryResultOrThrow(await readRollbackPin(getHostShell(context, node), pins));
+  const expected = [kernel, own?.kernel, findActiveKernelTrialBoot(node, context)?.before];
+  const foreign = pins.pinnedForNextBoot ?? (expected.includes(pins.pinned) ? undefined : pins.pinned);
+  if (foreign === undefined) return own !== undefined;
+  throw new PauseError('rollback.failed', {
+    headline: `someone has pinned another kernel on ${node} since the rollback was planned`,
+    evidence: `${foreign} is pinned`,
+    advice: `to keep that pin: proxroll cancel; or on ${node}: proxmox-boot-tool kernel unpin; then: proxroll resume`,
+  });
+}
 
 type UnpinDecision = {
   readonly lifts: boolean;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addRejections, readRejections } from '../../../../src/clients/proxmox/cluster/rejections.ts';
+import { executeStep } from '../../../../src/engine/steps/execute-step.ts';
 import type { PinKernelStep, RejectStep, UnpinKernelStep } from '../../../../src/model/plan/step.ts';
 import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import { assertKernelRolledBack, pinKernelHandler, rejectHandler, unpinKernelHandler } from '../../../../src/stages/pve/steps/rollback.ts';
@@ -79,6 +80,26 @@ test('does not overwrite a pin that someone has set since the plan', async () =>
   const { code, reason } = await harness.driveToPause(pinKernelHandler.run(pin, {}, context));
   assert.deepEqual([code, reason.evidence], ['rollback.failed', '6.14.8-2-pve is pinned']);
   assert.deepEqual(readBootState(), [oldest, oldest, false]);
+});
+
+test('leaves a pin of the same kernel to the person who has set it since the plan, so that no later run lifts it', async () => {
+  const { harness, context, node, pinByHand, decideUnpin, readBootState } = await create();
+  pinByHand(good);
+  await harness.record({ type: 'steps.planned', wave: 'before:pve2', steps: [pin] });
+  await harness.drive(executeStep(pin, context));
+  assert.deepEqual([...readBootState(), node.pinnedAtMs], [good, good, false, 1_000]);
+  node.kernels.push(fixed);
+  assert.deepEqual(await decideUnpin(), { lifts: false });
+});
+
+test('takes a pin without a record for its own if the run has paused in this step', async () => {
+  const { harness, context, pinByHand, readBootState } = await create();
+  await harness.record({ type: 'steps.planned', wave: 'before:pve2', steps: [pin] });
+  await harness.record({ type: 'step.started', step: pin.id, why: '', remembered: {} });
+  pinByHand(good);
+  await harness.record({ type: 'steps.planned', wave: 'before:pve2', steps: [pin] });
+  await harness.drive(executeStep(pin, context));
+  assert.deepEqual(readBootState(), [good, good, true]);
 });
 
 test('does not pin behind a pin for the next boot', async () => {
