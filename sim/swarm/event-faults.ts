@@ -10,8 +10,11 @@ import { allFaultKinds, injectRandomFault } from './fault-draws.ts';
 
 const kindsSchema = z.array(z.enum(allFaultKinds as [string, ...string[]])).optional();
 
-/** The enabled kinds of fault for each occasion: a step starts, the run warns (as it does in a long wait), or the run pauses. */
-export const eventFaultsSchema = z.strictObject({ step: kindsSchema, warning: kindsSchema, pause: kindsSchema });
+/**
+ * The enabled kinds of fault for each occasion: a step starts, the run warns (as it does in a long wait), the run pauses, or a rollback
+ * begins to take over from it.
+ */
+export const eventFaultsSchema = z.strictObject({ step: kindsSchema, warning: kindsSchema, pause: kindsSchema, handover: kindsSchema });
 export type EventFaults = z.infer<typeof eventFaultsSchema>;
 type Occasion = keyof EventFaults;
 
@@ -22,7 +25,7 @@ interface FaultOdds {
   readonly chance: number;
 }
 
-const maxDelayMsByOccasion: Readonly<Record<Occasion, number>> = { step: 20_000, warning: 45_000, pause: 600_000 };
+const maxDelayMsByOccasion: Readonly<Record<Occasion, number>> = { step: 20_000, warning: 45_000, pause: 600_000, handover: 20_000 };
 
 /**
  * A typical run has about forty steps, and waits only if something is in its way. Most faults after a step therefore create an obstacle,
@@ -61,6 +64,12 @@ const oddsByOccasion: Readonly<Record<Occasion, Readonly<Record<string, FaultOdd
     'repository moves': { share: 0.6, chance: 0.8 },
     'guest repository moves': { share: 0.4, chance: 0.5 },
     'version rejected': { share: 0.2, chance: 0.6 },
+  },
+  handover: {
+    cancel: { share: 0.2, chance: 0.8 },
+    pause: { share: 0.3, chance: 0.5 },
+    kill: { share: 0.3, chance: 0.5 },
+    'power cycle': { share: 0.2, chance: 0.5 },
   },
 };
 /** A scenario file may name any kind for any occasion. */
@@ -106,10 +115,10 @@ export function createEventFaultListener(
   return (event, context) => {
     const { world } = context;
     if (event.type === 'step.started') activeNode = world.findNode(event.step.split('/')[1] ?? '')?.name;
-    const occasion = occasionByEventType[event.type];
+    const occasion = event.type === 'run.resumed' && event.handover !== undefined ? 'handover' : occasionByEventType[event.type];
     if (occasion === undefined) return;
     const maxDelayMs = maxDelayMsByOccasion[occasion];
-    const node = activeNode;
+    const node = occasion === 'handover' ? context.agent.ownNode : activeNode;
     const weight = event.type === 'step.started' ? getStepWeight(event.step) : 1;
     for (const kind of (faults[occasion] ?? []).filter((name) =>
       stream.chance(weight * (oddsByOccasion[occasion][name]?.chance ?? defaultChance)),
