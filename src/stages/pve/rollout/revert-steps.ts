@@ -106,6 +106,8 @@ function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readon
   const { temporaryChanges, steps, nodesDone } = state;
   const changing = new Set([...steps.values()].flatMap((stepState) => (keepsMachineOutOfService(stepState) ? [stepState.step.node] : [])));
   for (const { node } of nodesDone) changing.delete(node);
+  // A rollback may have inherited the HA maintenance of its node, whose end would bring guests back to the bad version.
+  const awaitingRollback = nodesDone.length === 0 ? state.rollback?.node : undefined;
   const stableNodes = listStableNodes(state);
   // If an HA guest must be started again, its node's HA maintenance is ended too, because the HA manager starts no services on a node in
   // maintenance.
@@ -120,6 +122,7 @@ function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readon
       change.kind === 'guard' ||
       ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
         !changing.has(change.node) &&
+        change.node !== awaitingRollback &&
         !protectsRestartingOsds(change, steps)) ||
       ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && !changing.has(getAwaitedMachine(change))),
   );

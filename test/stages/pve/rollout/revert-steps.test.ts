@@ -270,3 +270,8 @@ for (const [what, changes, events, expected] of remaining)
   test(`in its final attempt, reverts ${what}`, () => {
     assert.deepEqual(summarise(planRemainingRevertSteps(buildState(changes, events))), expected);
   });
+
+test('keeps the inherited maintenance of a node if its rollback pauses before its first step, but starts the stopped guests', () => {
+  const rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [], inherited: [maintenance, noout, stopped(104)] };
+  assert.deepEqual(planAtPause(buildState([], [], { rollback }), 'asked'), ['pve2 return [104]']);
+});
