@@ -11,9 +11,13 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/pve/rollout/repair-turn.ts',
     'src/stages/pve/clients/boot/rollback-pin.ts',
     'src/engine/lifecycle/rollback-handover.ts',
+    'src/engine/lifecycle/take-over.ts',
+    'src/engine/lifecycle/begin-rollback.ts',
     'src/cli/commands/rollback.ts',
   ],
   extraTests: {
+    'engine/lifecycle/take-over': ['test/cli/commands/rollback-handover.test.ts'],
+    'engine/lifecycle/begin-rollback': ['test/cli/commands/rollback-handover.test.ts', 'test/cli/commands/rollback.test.ts'],
     'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
   },
 };

@@ -1,6 +1,7 @@
 /** Implements `proxroll rollback`, which returns a node to its previous kernel or to the previous version of a package. */
 import type { Command } from 'commander';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
+import { isRunOver } from '../../engine/journal/run-state.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -71,8 +72,6 @@ async function rollBack(session: CliSession, node: string, { package: name, acce
     return;
   }
   for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
-  if (replaces !== undefined)
-    session.printNotice(`This cancels the unfinished run ${replaces}. Guests that it has moved off ${node} return after the rollback.`);
   if (dryRun) {
     if (json) session.printJson(notStartedOutput, { outcome: 'dry-run', findings, plan });
     session.printNotice('Dry run: nothing was changed.');
@@ -97,14 +96,15 @@ async function rollBack(session: CliSession, node: string, { package: name, acce
 /**
  * Returns the id of the paused or interrupted run, if there is one.
  *
- * @throws CommandRefusedError if a run is in progress or being cancelled, has a damaged journal, or has drained a node for maintenance.
+ * @throws CommandRefusedError if a run is in progress or being cancelled, has a damaged journal, has drained a node for maintenance,
+ *   or has ended for another rollback that is still to begin.
  */
 async function findRunToReplace(session: CliSession, actions: CliActions, json: boolean): Promise<string | undefined> {
   const blocking = await findBlockingRun(actions);
   if (blocking === undefined) return undefined;
   const { state, exit, finding } = blocking;
-  if (exit === Exit.paused && state !== undefined && state.cancelling === undefined && findDrainedNode(state) === undefined)
-    return state.run;
+  const isReplaceable = state !== undefined && !isRunOver(state) && state.cancelling === undefined && findDrainedNode(state) === undefined;
+  if (exit === Exit.paused && isReplaceable) return state.run;
   const advice = exit === Exit.busy ? 'pause it first: proxroll pause' : finding.advice;
   refuseIfBlocked(session, { ...blocking, finding: { ...finding, advice } }, json);
   return undefined;

@@ -106,7 +106,7 @@ test('ends a paused run, and keeps the guests away until the node runs the previ
     program,
     'rollback pve2',
     0,
-    /This cancels the unfinished run.*pve2 rolled back to kernel 6.14.11-4-pve/,
+    /first, the unfinished run \S+ ends.*pve2 rolled back to kernel 6.14.11-4-pve/,
     answer('y'),
   );
   assert.deepEqual(arrivals, [good]);

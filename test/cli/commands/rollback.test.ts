@@ -61,10 +61,10 @@ test('starts nothing if a run has begun while it waited for the confirmation', a
   assert.equal(exit, 5);
 });
 
-test('announces that it cancels an unfinished run, and names that run to the service', async () => {
+test('announces that it ends an unfinished run, and names that run to the service', async () => {
   const { program, call, beginRun, requests } = await create();
   await program.clock.drive(beginRun());
-  assert.match((await call('rollback pve2 --yes')).text, /This cancels the unfinished run 20260301-0300-0a84\./);
+  assert.match((await call('rollback pve2 --yes')).text, /first, the unfinished run 20260301-0300-0a84 ends/);
   assert.deepEqual(requests, ['--rollback pve2 --replace 20260301-0300-0a84']);
 });
 

@@ -10,6 +10,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { deferRebootBlockers } from '../checks/rollback-checks.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
+import { warnOfNodesWithBadVersion } from '../rollback/other-nodes.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
 import { patchSingleNode } from './node-turn.ts';
@@ -90,6 +91,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   // balancers once more, and the completed steps would not start them.
   if (balancersOn().length > 0) await runParallelStepGroup('balancer-on', balancersOn, context, true);
   await restartOutdatedCephDaemons(context);
+  await warnOfNodesWithBadVersion(context);
 }
 
 /**
