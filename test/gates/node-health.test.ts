@@ -181,6 +181,8 @@ const table: readonly (readonly [description: string, change: Change, letters: s
   ['an unreadable kernel log with kernel_errors: warn', { host: { kernelErrors: unread }, ...warn }, 'UU--'],
   ['a reboot by a person', crashes(0), '----'],
   ['one crash', crashes(1), 'PPPw'],
+  ['one crash at the end of a run', { ...crashes(1), isRunEnding: true }, 'wwww'],
+  ['two crashes at the end of a run', { ...crashes(2), isRunEnding: true }, 'PPPP'],
   ['two crashes', crashes(2), 'PPPP', 'it has gone down 2 times without a shutdown, last in boot b'],
   ['a reboot of unknown cause', { observed: { boots: { unexplained: [], unknown: 'no journal' } } }, 'PPPw'],
   ['a node that does not answer', { observed: { host: unread } }, 'UUUU', 'it did not say'],

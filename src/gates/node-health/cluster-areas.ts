@@ -3,7 +3,7 @@ import { formatCephDaemon, type CephDaemon, type PresentCephFacts } from '../../
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { listCephDaemonProblems, listExpendableCephDaemons } from '../ceph-recovery.ts';
 import { isStorageOutageUnrelatedToReboot } from '../recovery.ts';
-import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
 
 export function compareStorages(question: NodeHealthQuestion): readonly Difference[] {
   const { node, baseline, observed } = question;
@@ -15,11 +15,10 @@ export function compareStorages(question: NodeHealthQuestion): readonly Differen
       const isDownEverywhere = rows.every((row) => row.storage !== storage || (row.shared && !row.available));
       // The run starts its stopped guests only after this comparison, and one of them may be the server.
       if (isDownEverywhere && question.hasStoppedGuests === true) return [];
-      return {
-        headline: `storage ${storage} is not available on ${node}`,
-        key: { kind: 'storage', names: [storage] },
-        ...warnIf(isVerified(question) && isDownEverywhere && isServerFault(storage, rows, question)),
-      };
+      const key = { kind: 'storage', names: [storage] } as const;
+      return isVerified(question) && isDownEverywhere && isServerFault(storage, rows, question)
+        ? { headline: `storage ${storage} is not available on any node`, key, weight: 'warning' }
+        : { headline: `storage ${storage} is not available on ${node}`, key };
     }),
   );
 }

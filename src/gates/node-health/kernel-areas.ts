@@ -22,10 +22,12 @@ export function compareKernelLog(question: NodeHealthQuestion, { kernelErrors: l
   });
 }
 
-/** Over days, a single crash may be a power cut. So soon after a new kernel as in the same run, that kernel is the likelier cause. */
-export function compareBoots({ moment, observed: { boots } }: NodeHealthQuestion): readonly Difference[] {
+/** A single crash may be a power cut. Only the run that has just booted the kernel stops for it, before it boots the kernel elsewhere. */
+export function compareBoots({ moment, observed: { boots }, isRunEnding = false }: NodeHealthQuestion): readonly Difference[] {
   if (boots === undefined) return [];
   const crashes = judgeBootFindings(boots);
   if (crashes === 'none') return [];
-  return [{ area: 'boot', headline: describeBootFindings(boots), ...warnIf(moment === 'later-run' && crashes !== 'repeated') }];
+  return [
+    { area: 'boot', headline: describeBootFindings(boots), ...warnIf((moment === 'later-run' || isRunEnding) && crashes !== 'repeated') },
+  ];
 }

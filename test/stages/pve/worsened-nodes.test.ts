@@ -73,3 +73,22 @@ test('a rollback ends the suspicion, and the next run patches the other node wit
   - { when: +3d after start, person: rolls-back, node: pve3 }
 expect: { run: finished, nodes: { each: { kernel: 6.14.11-4-pve }, pve2: { reboots: 1 } } }`);
 });
+
+test('a rollback does not count as done while the node still lacks what it has lost since the update', async () => {
+  const result = await run(`due: [pve3]
+storages: { scratch: { type: nfs, server: 10.99.0.200 } }
+do:
+  - { when: +10m after run finished, node: pve3, loses-storage: scratch }
+  - { when: +20m after run finished, node: pve3, returns-without-storage: scratch }
+  - { when: +1h after run finished, person: rolls-back, node: pve3 }
+expect: { run: paused, pause: rejoin.deadline, nodes: { pve3: { kernel: 6.14.11-4-pve } } }`);
+  assert.equal(listPauses(result).at(-1)?.evidence, 'storage scratch is not available on pve3');
+});
+
+test('a storage whose loss a run has accepted does not hold the kernel back in the next run', async () => {
+  await run(`${twoRuns}storages: { backup: { type: pbs, server: 10.99.0.200 } }
+do:
+  - { when: pve3 is asked to reboot, node: pve3, returns-without-storage: backup }
+  - { when: +5m after run paused, person: accepts, findings: [pve3/storage/backup] }
+expect: { run: finished, nodes: { pve2: { reboots: 1 } } }`);
+});

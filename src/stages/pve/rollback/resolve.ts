@@ -13,6 +13,8 @@ import { listChangesToHandOver } from '../../../engine/lifecycle/rollback-handov
 import type { Runtime } from '../../../engine/runtime.ts';
 import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { listSuspectKernels } from '../../../gates/failed-kernels.ts';
+import { listWatchedNodes } from '../../../gates/watched-nodes.ts';
+import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -114,9 +116,10 @@ async function resolveKernel(
 }
 
 /** Unreadable records must not prevent a repair. The plan shows which kernel was chosen without them. */
-function listFailedKernels({ nodes, updateTrials }: ClusterState, config: Config): readonly string[] {
-  const records = updateTrials?.known === true ? updateTrials.value.kernels : [];
-  return listSuspectKernels({ records, nodes, config }).map(({ kernel }) => kernel);
+function listFailedKernels(cluster: ClusterState, config: Config): readonly string[] {
+  const watched = listWatchedNodes(cluster, config);
+  const suspects = listSuspectKernels({ records: listKernelRecords(cluster), nodes: cluster.nodes, watched, config });
+  return suspects.flatMap(({ kernel, isUnknown }) => (isUnknown === true ? [] : [kernel]));
 }
 
 async function resolvePackage(

@@ -8,10 +8,12 @@ import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
 import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../gates/failed-kernels.ts';
 import { judgeNodeHealth } from '../../../gates/node-health.ts';
+import type { NodeHealthQuestion } from '../../../gates/node-health/question.ts';
 import { observeNodeInCluster, toUnchangedNode } from '../../../gates/watched-nodes.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
-import type { NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
+import type { NodeHealthArea, NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
+import { redundancyStatusCommands } from '../../../model/cluster/storage-redundancy.ts';
 import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
@@ -52,13 +54,12 @@ function listPatchedNodes(trials: Pick<ClusterState, 'updateTrials'>, context: R
   });
 }
 
-/** @param areGuestsReturning - A guest that has just been started may be a storage server that is still booting. */
 function judge(
   patched: PatchedNode,
   observed: NodeObservation,
   cluster: ClusterState,
   context: RunContext,
-  areGuestsReturning = false,
+  more: Pick<NodeHealthQuestion, 'hasStoppedGuests' | 'isRunEnding'> = {},
 ): JudgedNode {
   const state = context.state();
   const { steps, temporaryChanges, acceptedKernelErrors } = state;
@@ -72,9 +73,10 @@ function judge(
     mayHaveRebooted: patched.hasRebooted,
     unchangedNodes: cluster.nodes.filter(({ name, online }) => online && name !== patched.node && isUnchanged(name)).map(toUnchangedNode),
     temporaryChanges,
-    hasStoppedGuests: areGuestsReturning || listVmidsAwaitingStart(temporaryChanges).length > 0,
+    hasStoppedGuests: listVmidsAwaitingStart(temporaryChanges).length > 0,
     acceptedIds: listAcceptedIds(state),
     acceptedKernelErrors,
+    ...more,
   });
   return { ...patched, verdict };
 }
@@ -166,7 +168,8 @@ function describeSuspects({ node, record }: PatchedNode, context: RunContext): s
  */
 export async function assertNoNewKernelErrors(next: string, cluster: ClusterState, context: RunContext): Promise<void> {
   for (const judged of judgeInCluster(next, cluster, context)) {
-    await logWarnings(judged, ['kernel-log'], context);
+    const logged = judged.verdict.warnings.filter(({ area }) => area === 'kernel-log');
+    await logWarnings(judged.node, logged, context);
     const pause = await findKernelErrorPause(judged, `${next} has to wait`, context);
     if (pause !== undefined) throw pause;
   }
@@ -188,13 +191,21 @@ async function findKernelErrorPause(
   return addKernelAdvice(pause, await recordKernelFailure(node, { cause: 'errors', detail: headline }, context));
 }
 
-async function logWarnings({ node, verdict }: JudgedNode, areas: readonly NodeProblem['area'][], context: RunContext): Promise<void> {
-  for (const { area, headline } of verdict.warnings.filter((warning) => areas.includes(warning.area))) {
+/** The command that shows more, for each area that can have warnings during a run. */
+const inspectionCommands: Partial<Record<NodeHealthArea, string>> = {
+  'kernel-log': 'journalctl -k -p err',
+  boot: 'journalctl -b -1 -e',
+  storage: 'pvesm status',
+  pool: 'zpool status',
+};
+
+async function logWarnings(node: string, differences: readonly NodeProblem[], context: RunContext): Promise<void> {
+  for (const { area, headline, system } of differences) {
     const { steps, warnings } = context.state();
     const rejoin = steps.get(buildNodeStepId(node, 'rejoin'));
     if ((rejoin?.status === 'done' && rejoin.detail === headline) || warnings.some((warning) => warning.headline === headline)) continue;
-    const command = area === 'kernel-log' ? 'journalctl -k -p err' : area === 'pool' ? 'zpool status' : 'pvesm status';
-    await context.record({ type: 'warned', subject: node, headline, advice: `on ${node}: ${command}` });
+    const command = system === undefined ? inspectionCommands[area] : redundancyStatusCommands[system];
+    await context.record({ type: 'warned', subject: node, headline, advice: command === undefined ? '' : `on ${node}: ${command}` });
   }
 }
 
@@ -209,9 +220,10 @@ export async function findWorsenedNodePause(node: string, context: RunContext): 
     context,
   );
   if (patched === undefined) return undefined;
-  const judged = judge(patched, patched.observed, context.getClusterState(), context, true);
+  // A guest that has just been started may be a storage server that is still booting.
+  const judged = judge(patched, patched.observed, context.getClusterState(), context, { hasStoppedGuests: true });
   // What cannot be read now is read again before the next node, and at the end.
-  const problems = judged.verdict.problems.filter((problem) => problem.isUnknown !== true && problem.kernelErrors === undefined);
+  const problems = judged.verdict.problems.filter((problem) => problem.isUnknown !== true && !isLasting(problem));
   if (problems.length === 0) return findKernelErrorPause(judged, 'no more guests return to it', context);
   const findings = problems.map((problem) => toFinding(problem, judged, context));
   const offered = applyAcceptances(findings, [], 'resume');
@@ -227,13 +239,15 @@ export async function findWorsenedNodePause(node: string, context: RunContext): 
 /** Within this time the cluster shows whether the other nodes have lost a storage too. */
 const finalTimeoutMs = 2 * 60_000;
 
-/** Reports the patched nodes that are worse at the end of the run, and records for later runs what they could not see themselves. */
+/** Reports the patched nodes that are worse at the end of the run, and records their crashes, kernel errors and acceptances. */
 export async function listFinalNodeProblems(context: RunContext): Promise<readonly HealthProblem[]> {
   const patched = await readPatchedNodes(context);
   const poll = async (): Promise<PollResult<readonly JudgedNode[]>> => {
     const [all, states] = await Promise.all([observeNodes(patched, context), readStoragesOfPatchedNodes(context)]);
     const nodes = all.map(({ observed, ...one }) =>
-      judge(one, { ...observed, storages: withStorageStates(observed.storages, states) }, context.getClusterState(), context),
+      judge(one, { ...observed, storages: withStorageStates(observed.storages, states) }, context.getClusterState(), context, {
+        isRunEnding: true,
+      }),
     );
     const mayClear = nodes.some(({ verdict }) => verdict.problems.some((problem) => !isLasting(problem) && problem.area !== 'membership'));
     // A cancellation, also for a rollback, is not kept waiting.
@@ -243,7 +257,7 @@ export async function listFinalNodeProblems(context: RunContext): Promise<readon
   };
   const reports: HealthProblem[] = [];
   for (const judged of await waitUntil({ purpose: 'report', timeoutMs: finalTimeoutMs, pollMs: 10_000, poll }, context)) {
-    await logWarnings(judged, ['kernel-log', 'storage', 'pool', 'redundancy'], context);
+    await logWarnings(judged.node, judged.verdict.warnings, context);
     await recordAcceptances(judged.node, context);
     if (judged.verdict.problems.length > 0) reports.push({ subject: judged.node, problem: await reportProblems(judged, context) });
   }
