@@ -214,7 +214,15 @@ const settings: Readonly<Record<string, Setting>> = {
       return withConfig(changed, { guests: { ...(drawn.config['guests'] as object), patch } });
     },
   },
-  'update commands that upgrade packages': { chance: 0.6, set: letUpdateCommandsUpgrade },
+  'update commands that upgrade packages': {
+    chance: 0.3,
+    suits: ({ config }) => Object.keys(getPatchedGuests(config)).length > 0,
+    set: (drawn, stream) => {
+      const entries = Object.entries(getPatchedGuests(drawn.config));
+      const patch = Object.fromEntries(entries.map(([vmid, entry]) => [vmid, { ...entry, update: 'update' }]));
+      return withConfig(letUpdateCommandsUpgrade(drawn, stream), { guests: { ...(drawn.config['guests'] as object), patch } });
+    },
+  },
   'a guest that serves storage': { chance: 0.3, set: addStorageServer },
   'guest agents that start late': {
     chance: 0.3,

@@ -5,15 +5,15 @@ import type { SeedWorld } from './seed-world.ts';
 
 export function letUpdateCommandsUpgrade(drawn: SeedWorld, stream: RandomStream): SeedWorld {
   const { guests = {}, rejections = [] } = drawn.world;
-  if (rejections === 'damaged' || !Object.values(guests).some(({ inside }) => inside?.updateCommand !== undefined)) return drawn;
+  if (rejections === 'damaged') return drawn;
   const added: RejectionSpec[] = [];
   const changed = Object.entries(guests).map(([vmid, guest]) => {
     const { inside } = guest;
-    if (inside?.updateCommand === undefined) return [vmid, guest] as const;
+    if (inside?.pending === undefined) return [vmid, guest] as const;
     const application = { name: 'docker-ce', from: '5:28.5.1-1', to: '5:29.0.0-1' };
     if (stream.chance(0.7)) added.push({ package: application.name, version: stream.pick([application.to, '*29.0*']), machine: vmid });
     const updateCommand = { ...inside.updateCommand, upgrades: stream.pick(['all', 'all', 'without-pins'] as const) };
-    return [vmid, { ...guest, inside: { ...inside, updateCommand, pending: [...(inside.pending ?? []), application] } }] as const;
+    return [vmid, { ...guest, inside: { ...inside, updateCommand, pending: [...inside.pending, application] } }] as const;
   });
   return { ...drawn, world: { ...drawn.world, guests: Object.fromEntries(changed), rejections: [...rejections, ...added] } };
 }

@@ -14,6 +14,7 @@ export const rollbackGroup: AreaGroup = {
     'src/engine/lifecycle/take-over.ts',
     'src/engine/lifecycle/begin-rollback.ts',
     'src/cli/commands/rollback.ts',
+    'src/model/packages/rejected-installs.ts',
   ],
   extraTests: {
     'engine/lifecycle/take-over': ['test/cli/commands/rollback-handover.test.ts'],
