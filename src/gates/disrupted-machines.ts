@@ -1,9 +1,10 @@
 /** Resolves whom a step declares to disrupt (`model/plan/step-disruption.ts`) to the nodes, guests and other machines of this cluster. */
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
-import { getNodeOrThrow, type ClusterState } from '../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState, type HaServiceFacts } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../model/guests/evacuation-method.ts';
 import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../model/guests/guest.ts';
+import { getHaFailbackNode, hasHaFailback } from '../model/guests/ha-rules.ts';
 import { toSelectableGuest } from '../model/guests/selector.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Plan } from '../model/plan/plan.ts';
@@ -46,11 +47,14 @@ export function listGuestsDisruptedByStep(
       return listRestartedGuests(node, cluster, undefined, config);
     case 'ha-leaving':
       return listEvacuatedWithRestart(node, cluster, undefined, config).filter((guest) => getMethod(guest) === 'ha-manager');
-    case 'ha-returning':
+    case 'ha-returning': {
+      // With `return_guests`, the run asks the HA manager to bring back a guest without failback.
+      const returns = (guest: GuestFacts) => getMethod(guest) === 'ha-manager' && (config.return_guests || hasHaFailback(guest, cluster));
       // The HA manager also returns a guest that it moved against the guest's policy, for example one that started during maintenance.
       return listGuestsAwayFrom(node, cluster, plan).filter(
-        (guest) => guest.kind === 'lxc' && (getMethod(guest) === 'ha-manager' || wasMovedByHaMaintenance(guest, node, cluster)),
+        (guest) => guest.kind === 'lxc' && (returns(guest) || failsBackTo(node, guest, cluster)),
       );
+    }
     case 'evacuated': {
       const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
       return 'sparesStopped' in step
@@ -112,8 +116,16 @@ function listGuestsAwayFrom(node: string, cluster: ClusterState, plan: Plan | un
 }
 
 function wasMovedByHaMaintenance(guest: GuestFacts, node: string, cluster: ClusterState): boolean {
-  const services = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.services : [];
-  return services.some(({ sid, maintenanceNode }) => sid === getHaServiceId(guest) && maintenanceNode === node);
+  return findService(guest, cluster)?.maintenanceNode === node;
+}
+
+function failsBackTo(node: string, guest: GuestFacts, cluster: ClusterState): boolean {
+  const service = findService(guest, cluster);
+  return service !== undefined && getHaFailbackNode(service) === node;
+}
+
+function findService(guest: GuestFacts, { ha }: ClusterState): HaServiceFacts | undefined {
+  return ha.known && ha.value.kind === 'used' ? ha.value.services.find(({ sid }) => sid === getHaServiceId(guest)) : undefined;
 }
 
 function describeStepMachine(step: Step, cluster: ClusterState, config: Config): readonly DisruptedMachine[] {

@@ -81,6 +81,24 @@ test('the end of maintenance also disrupts a container that only the HA manager 
   assert.deepEqual(listWithoutPlan(withMaintenanceNode('vm:204', 'pve1')), []);
 });
 
+test('a container without failback is disrupted at the end of maintenance only if the run brings it back', () => {
+  const cluster: ClusterState = {
+    ...clusterState,
+    guests: mapQueryResult(clusterState.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' }))),
+    ha: mapQueryResult(clusterState.ha, (ha) =>
+      ha.kind === 'used'
+        ? { ...ha, services: ha.services.map((one) => ({ ...one, node: 'pve2', maintenanceNode: 'pve1', failback: false })) }
+        : ha,
+    ),
+  };
+  const listWith = (returnsGuests: boolean) =>
+    listGuestsDisruptedByStep(nodeStep('maintenance-off'), cluster, plan, { ...config, return_guests: returnsGuests }).map(
+      ({ name }) => name,
+    );
+  assert.deepEqual(listWith(true), ['managed', 'elsewhere']);
+  assert.deepEqual(listWith(false), []);
+});
+
 test("the end of maintenance does not disrupt the containers of another node's plan", () => {
   const guests = mapQueryResult(clusterState.guests, (all) => all.map((guest) => ({ ...guest, node: 'pve2' })));
   assert.deepEqual(listNames(nodeStep('maintenance-off', { node: 'pve3' }), { ...clusterState, guests }), []);

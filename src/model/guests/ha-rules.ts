@@ -1,7 +1,7 @@
 /** Predicts on which nodes the HA manager may and will place a guest. */
 import { compareNamesNaturally } from '../text/compare-names.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
-import type { HaFacts, HaRule, ClusterState } from '../cluster/cluster-state.ts';
+import type { HaFacts, HaRule, HaServiceFacts, ClusterState } from '../cluster/cluster-state.ts';
 
 /** Lists the HA rules that keep the guest off the target node. The list is empty for a guest that is not under HA. */
 export function findHaRuleObstacles(guest: GuestFacts, target: string, cluster: ClusterState): readonly string[] {
@@ -85,6 +85,14 @@ export function listSeparatedServices(sid: string, cluster: ClusterState): reado
 export function hasHaFailback(guest: GuestFacts, cluster: ClusterState): boolean {
   const sid = getHaServiceId(guest);
   return findHaService(sid, getActiveHa(cluster)?.services ?? [])?.failback !== false;
+}
+
+/**
+ * Returns the node to which the HA manager will move the service back by itself once that node's maintenance is over. The HA manager
+ * records `maintenanceNode` also for a service that will not return.
+ */
+export function getHaFailbackNode({ node, maintenanceNode, failback }: HaServiceFacts): string | undefined {
+  return failback === false || maintenanceNode === node ? undefined : maintenanceNode;
 }
 
 /** Caches an index of the HA services, because searching the list for each of thousands of guests would take quadratic time. */

@@ -13,6 +13,7 @@ import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerd
 import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../../gates/routers.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -140,7 +141,7 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
 function isMovedRegardlessOfStep(guest: GuestFacts, { kind, node }: Step, cluster: ClusterState, context: RunContext): boolean {
   const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
   if (kind === 'maintenance-on') return service?.target !== undefined;
-  const failsBack = service?.maintenanceNode === node && service.failback !== false;
+  const failsBack = service !== undefined && getHaFailbackNode(service) === node;
   return !failsBack && context.state().temporaryChanges.some((change) => change.kind === 'ha-moved' && change.vmid === guest.vmid);
 }
 

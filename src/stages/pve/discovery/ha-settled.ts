@@ -3,6 +3,7 @@
  * should.
  */
 import { type GuestFacts, formatGuestTitle, isKnownToBeRunning, getHaServiceId, formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../model/cluster/cluster-state.ts';
 
 export function listHaServices({ ha }: Pick<ClusterState, 'ha'>): readonly HaServiceFacts[] {
@@ -80,7 +81,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
     (service) =>
       service.target !== undefined ||
       /^(migrate|relocate|request_start_balance)$/.test(service.state) ||
-      (service.maintenanceNode === node && service.node !== node && service.failback !== false),
+      getHaFailbackNode(service) === node,
   );
   if (services.length === 0) return undefined;
   return {

@@ -7,6 +7,7 @@ import type { MachineDependency } from '../../../gates/disruption.ts';
 import { findNameServerBlocker, type NameServerActivity, type OtherNameServer } from '../../../gates/name-servers.ts';
 import { getNodeOrThrow, type ClusterState, type NameServerLocation } from '../../../model/cluster/cluster-state.ts';
 import { getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
@@ -166,7 +167,6 @@ function isBeingRestartedByHa(
     node !== leavingMaintenance &&
     context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (isInMaintenance(service.node)) return true;
-  const { maintenanceNode } = service;
-  if (maintenanceNode === undefined || maintenanceNode === service.node || service.failback === false) return false;
-  return !isInMaintenance(maintenanceNode) && getNodeOrThrow(cluster, maintenanceNode).online;
+  const home = getHaFailbackNode(service);
+  return home !== undefined && !isInMaintenance(home) && getNodeOrThrow(cluster, home).online;
 }

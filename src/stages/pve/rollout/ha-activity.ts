@@ -8,6 +8,7 @@ import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
 import { findOpenHaMaintenanceTurn, listGuestsOfHaMaintenance, type HaMaintenanceTurn } from '../discovery/ha-moves.ts';
@@ -57,7 +58,7 @@ function listContainersToBeMoved(node: string, cluster: ClusterState, context: R
   return listGuestsOfHaMaintenance(node, run, cluster).filter((guest) => {
     const service = services.get(getHaServiceId(guest));
     if (guest.kind !== 'lxc' || service?.requested !== 'started' || service.state === 'error') return false;
-    const isDueHome = service.maintenanceNode === node && service.node !== node && service.failback !== false;
+    const isDueHome = getHaFailbackNode(service) === node;
     return haNode.state === 'maintenance' || service.target !== undefined || isDueHome;
   });
 }

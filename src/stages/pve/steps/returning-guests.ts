@@ -3,6 +3,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { listRequiredStorages } from '../../../gates/dependencies.ts';
 import type { ReturningGuestNeeds } from '../../../gates/undrain.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 
 /** Lists the guests that the run or the HA manager will move back to the node or start on it, each with what it needs there. */
 export function listReturningGuests(node: string, context: RunContext): readonly ReturningGuestNeeds[] {
@@ -13,7 +14,7 @@ export function listReturningGuests(node: string, context: RunContext): readonly
   const vmids = new Set([
     ...(plan?.nodePlans ?? []).flatMap((nodePlan) => nodePlan.guests.map(({ vmid }) => vmid)),
     ...temporaryChanges.flatMap((change) => ('vmid' in change && change.home === node ? [change.vmid] : [])),
-    ...services.flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [Number(sid.split(':')[1])] : [])),
+    ...services.flatMap((service) => (getHaFailbackNode(service) === node ? [Number(service.sid.split(':')[1])] : [])),
   ]);
   return guests.value
     .filter(({ vmid }) => vmids.has(vmid))

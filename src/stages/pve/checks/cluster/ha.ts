@@ -12,6 +12,7 @@ import {
 } from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
+import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
 import { checkNameServersInHaMaintenance } from '../guests/name-servers.ts';
 import { checkUnknownHaOptions } from './ha-options.ts';
 import { isToleratedOfflineNode } from './offline-nodes.ts';
@@ -146,9 +147,8 @@ const transitionalStates = [
 const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
 
 function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: PreflightContext): PreflightCheckFindings {
-  const { sid, node, state, target, failback } = service;
-  // `maintenanceNode` is the node that the service left for maintenance. The HA manager records it even if the service will not return.
-  const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
+  const { sid, node, state, target } = service;
+  const maintenanceNode = getHaFailbackNode(service);
   if (service.requested === 'ignored') return [];
   const evidence = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
   const toBlocker = (headline: string, advice: string): readonly FindingWithoutCheckName[] => [
@@ -178,12 +178,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   // mode ends.
   const home = maintenanceNode === undefined ? undefined : ha.nodes[maintenanceNode];
   const isHomeAvailable = home !== undefined && home.state === 'online' && !home.maintenanceRequested;
-  if (
-    maintenanceNode !== undefined &&
-    maintenanceNode !== node &&
-    isHomeAvailable &&
-    !context.ownedByRun.maintenance.includes(maintenanceNode)
-  )
+  if (maintenanceNode !== undefined && isHomeAvailable && !context.ownedByRun.maintenance.includes(maintenanceNode))
     return toBlocker(
       `HA is about to move ${sid} back to ${maintenanceNode}, where it ran before that node's maintenance`,
       'wait until ha-manager status shows the service on that node',
