@@ -210,6 +210,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   ],
   'rejoin.kernel-error': [{ scenario: atReboot({ 'returns-with-kernel-error': 'nvme nvme0: timeout, aborting' }), commands: [resume] }],
   'return.deadline': { repair: 'the command that restores each one' },
+  'return.failed': [{ scenario: 'no-vm-can-return-to-the-patched-node', accept: ['pve3/return'] }],
   'clean-up.failed': [{ scenario: 'clean-up-fails-while-guests-come-home', setting: 'clean_up: none' }],
   'balancer.failed': { repair: 'systemctl status proxlb' },
   'host.silent': { repair: 'Make sure that the node is up' },

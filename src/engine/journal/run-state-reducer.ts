@@ -134,6 +134,7 @@ function reduceEvent(
         resumedAtMs: at,
         pauses: closeOpenPauses(state, at),
         ...(accepted?.code === 'window.closed' ? { waitedForWindow: true } : {}),
+        ...(accepted?.code === 'return.failed' ? { returnRetriedAtMs: at } : {}),
         acceptedKernelErrors: [...state.acceptedKernelErrors, ...(accepted?.kernelErrors ?? [])],
         acceptedDown: [...state.acceptedDown, ...(accepted?.guestsDown ?? [])],
         ...(accepted?.unhealthyNodes === undefined
@@ -197,7 +198,8 @@ function reduceEvent(
       return {};
     case 'guest.stays': {
       const { begun, down, mayStop } = event;
-      endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop }) });
+      const targetError = event.isTargetSuspect === true ? event.detail : undefined;
+      endGuestMoves(event.vmid, state, at, { end: 'stayed', ...omitUndefined({ begun, down, mayStop, targetError }) });
       return {};
     }
     case 'change.made':

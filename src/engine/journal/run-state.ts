@@ -65,6 +65,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly warnings: readonly Warning[];
   readonly resumes: number;
   readonly resumedAtMs?: number;
+  /** When the run was last resumed from the pause `return.failed`. Earlier failures to return no longer count. */
+  readonly returnRetriedAtMs?: number;
   /** The kernel error messages that a user accepted by resuming the paused run. Numbers in the messages are replaced by `#`. */
   readonly acceptedKernelErrors: readonly string[];
   /** The VMIDs of guests that were down when the run paused. By resuming the run, the user accepted that they stay down. */
@@ -163,6 +165,8 @@ export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEve
    */
   readonly tookMs?: number;
   readonly endedAtMs?: number;
+  /** The error of a failed start or migration, if the target node may have caused it. */
+  readonly targetError?: string;
 }
 
 export interface MachinePatchOutcome extends RunEventPayload<'node.done'> {

@@ -109,6 +109,8 @@ export type DisableHaMaintenanceStep = StepWithKind<'maintenance-off'>;
 export interface MoveGuestsBackStep extends StepWithKind<'return'> {
   /** The guests to bring back. If it is missing, all guests that left the node or made room for its guests are brought back. */
   readonly vmids?: readonly number[];
+  /** Set when the run pauses. Guests that are down are started, and no running guest is moved. */
+  readonly onlyStarts?: true;
 }
 /** Restarts a guest on a patched node, to show that guests still start on its new QEMU or LXC. */
 export interface CanaryStep extends StepWithKind<'canary'> {

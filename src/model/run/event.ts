@@ -195,6 +195,8 @@ export type RunEvent =
       readonly down?: true;
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
+      /** True if the node on which the guest was to run may have caused the failure. Up to 0.5.0 it is never set. */
+      readonly isTargetSuspect?: true;
     }
   /**
    * The HA manager has moved a guest during the HA maintenance of the node `turn`. It is written when the run sees the guest on its new node.

@@ -47,6 +47,7 @@ const traitsByPauseCode = {
   'canary.failed': {},
   'canary.not-tried': {},
   'return.deadline': {},
+  'return.failed': {},
   'clean-up.failed': {},
   'balancer.failed': {},
   'host.silent': {},

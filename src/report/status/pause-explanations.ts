@@ -165,6 +165,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means: 'Some guests were not migrated back to their node in time, or a guest that was shut down has not started again.',
     fix: '`proxroll changes` lists these guests with the command that restores each one.',
   },
+  'return.failed': {
+    means:
+      'Two guests could not start on their node or migrate to it, so no further running guest was sent there. One guest is enough if it was the only test of the node and another node would get the same packages. Guests that had been moved away run where they were.',
+    fix: 'Fix the cause and resume: the guests are then tried again. If the update is the cause, take it back with `proxroll rollback NODE`. To continue although guests fail there, resume with `--accept NODE/return`.',
+  },
   'clean-up.failed': {
     means:
       'Old kernels, or packages that are no longer needed, could not be removed (`clean_up`). The machine itself is patched, and any guests that were moved off it have been moved back.',

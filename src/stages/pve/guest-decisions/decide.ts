@@ -27,7 +27,6 @@ export function decideGuestActions(goal: GuestGoal, situation: Situation): Guest
         decideEvacuation(goal.step, situation)
       );
     case 'home':
-      // A request to pause or cancel is ignored, because a return restores service.
       return (
         followOperations(situation, (move, result) => decideAfterReturnOperation(move, result, situation)) ??
         decideReturn(goal.step, situation)

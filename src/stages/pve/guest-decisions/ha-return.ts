@@ -6,7 +6,6 @@ import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts } 
 import { getHaNodePriorities } from '../../../model/guests/ha-rules.ts';
 import { findMigrationObstacles } from '../../../model/guests/migration-obstacles.ts';
 import { findReleaseObstacles, isOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
-import { buildNodeStepId } from '../../../model/plan/step.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { isHaRebalanceOnStartEnabled } from '../clients/ha-scheduler.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -15,7 +14,8 @@ import { getMigrationOptions } from '../placement/targets.ts';
 import { identifyGuest, recordChange, rememberGuest, skipGuest, startOperation, warn, type GuestAction } from './actions.ts';
 import { findGuestChange } from './guest-state.ts';
 import { findHaNode } from './ha-evacuation.ts';
-import { isPermanentFailure, listFailedTasks } from './ha-failures.ts';
+import { isPermanentFailure } from './ha-failures.ts';
+import { findHaFailure, listFailedReturnTasks } from './return-failures.ts';
 import { getAttempts, isUp, type Situation } from './situation.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
@@ -115,7 +115,7 @@ function explainIgnoredRequests(guest: GuestFacts, home: string, situation: Situ
   const obstacles = findMigrationObstacles(guest, home, cluster, options);
   const requests = getAttempts(situation, guest.vmid).failures.length;
   if (obstacles.length > 0) return `${home}: ${obstacles.join('; ')}`;
-  const task = listFailedTasks(guest, buildNodeStepId(home, 'maintenance-off'), situation).at(-1);
+  const task = listFailedReturnTasks(guest, home, situation).at(-1);
   const cause = task === undefined ? '' : `; its migration failed (${situation.observed.taskFailure(task.upid, task).why})`;
   return `the HA manager did not move it after ${requests} requests${cause}`;
 }
@@ -126,10 +126,11 @@ function explainIgnoredRequests(guest: GuestFacts, home: string, situation: Situ
  */
 function describeFailedContainerMove(guest: GuestFacts, home: string, situation: Situation): string | undefined {
   if (guest.kind !== 'lxc') return undefined;
-  const task = listFailedTasks(guest, buildNodeStepId(home, 'maintenance-off'), situation, ['vzshutdown', 'vzmigrate']).find(
-    isPermanentFailure,
-  );
-  if (task === undefined) return undefined;
+  const task = listFailedReturnTasks(guest, home, situation, ['vzshutdown', 'vzmigrate']).find(isPermanentFailure);
+  if (task === undefined) {
+    const failedStart = findHaFailure(guest, home, situation);
+    return failedStart && `it did not start on ${home} (${failedStart.why}); not retrying, to avoid more downtime`;
+  }
   const failure = task.type === 'vzshutdown' ? 'its shutdown for the migration failed' : 'it was shut down for a migration that failed';
   return `${failure} (${situation.observed.taskFailure(task.upid, task).why}); not retrying, to avoid more downtime`;
 }

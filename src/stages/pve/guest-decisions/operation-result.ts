@@ -16,6 +16,7 @@ import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { end, once, reportLostGuest, warn, type GuestAction, type GuestDecision } from './actions.ts';
 import { isShutdownOperation } from './guest-state.ts';
 import { isWithinGracePeriod } from './open-shutdown.ts';
+import { mayTargetHaveCaused } from './return-failures.ts';
 import {
   formatLogHint,
   getGuestLogName,
@@ -247,5 +248,19 @@ function buildFailure(move: GuestMove, failure: FailedGuestOperation, log: strin
     detail: why,
     ...(begun ? {} : { begun }),
     ...(stoppedOn === undefined ? (mayStop ? { mayStop } : {}) : { down: true }),
+    ...(isTargetSuspect(move, failure, log, situation) ? { isTargetSuspect: true } : {}),
   };
+}
+
+/** Returns whether the command itself failed to start the guest on the target or to migrate it there, and nothing points to another cause. */
+function isTargetSuspect(
+  { vmid, how, to }: GuestMove,
+  { refusal, stoppedOn }: FailedGuestOperation,
+  log: string | undefined,
+  { observed }: Situation,
+): boolean {
+  if (observed.location(vmid) === undefined || (how === 'start' && stoppedOn !== undefined)) return false;
+  // `pct migrate` may report success although the container has not started on its target.
+  if (log === undefined) return how === 'restart-migration' && stoppedOn === to;
+  return !isShutdownOperation(how) && (refusal === 'other' || refusal === 'unreachable') && mayTargetHaveCaused(log);
 }

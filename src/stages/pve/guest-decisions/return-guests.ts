@@ -1,5 +1,6 @@
 /** The goal `home`: decides which guest is moved back or started next. A guest that cannot return is reported and left where it is. */
-import { listActiveGuestMoves, type RunState } from '../../../engine/journal/run-state.ts';
+import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
+import { createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isNameServer } from '../../../gates/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -10,10 +11,23 @@ import { listVmidsAwaitingStart, type TemporaryGuestChange } from '../../../mode
 import { findUnsettledHaState, updateHaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
 import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
 import { countFreeMigrationSlots, isAtIncomingMigrationLimit, type InFlightMove } from '../placement/concurrency.ts';
-import { act, decideFirst, end, markBlocked, once, requestPause, type GuestAction, type GuestDecision, rememberGuest } from './actions.ts';
+import {
+  act,
+  decideFirst,
+  end,
+  markBlocked,
+  once,
+  requestPause,
+  type GuestAction,
+  type GuestDecision,
+  rememberGuest,
+  skipGuest,
+} from './actions.ts';
 import { buildStepResult, describePendingHaContainerStart, hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { recordStrandedHaGuests } from './ha-return.ts';
 import { findDuePhase } from './offline-move.ts';
+import { findNextNode, findReturnFailure } from './return-failures.ts';
+import { deferMove, findNodeHold, findWindowHold, isHeldBack, startWhereItIs } from './return-hold.ts';
 import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
 import { sendHome } from './send-home.ts';
 import { getAttempts, isBlockedFor, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
@@ -64,11 +78,16 @@ function isNothingToReturn(step: MoveGuestsBackStep, situation: Situation): bool
   return isHaUnused && listAwaitedOperations(situation).length === 0 && listChangesToRevert(step, situation).length === 0;
 }
 
-function finishIfHome({ step: { node }, cluster, away, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
+function finishIfHome({ step, cluster, away, unsettled }: ReturnProgress, situation: Situation): GuestDecision | undefined {
+  const { node } = step;
   if (away.length > 0 || listActiveGuestMoves(situation.run).length > 0 || unsettled !== undefined) return undefined;
   const result = buildStepResult(node, situation);
   const waitingFor = getNodeOrThrow(cluster, node).online ? describePendingHaContainerStart(node, situation, 'back') : undefined;
-  if (waitingFor === undefined) return end({ kind: 'reached', result });
+  if (waitingFor === undefined) {
+    // The step pauses before it reports these guests, because it would not try a reported guest again when it is resumed.
+    const failure = findReturnFailure(step, situation);
+    return end(failure === undefined ? { kind: 'reached', result } : { kind: 'error', error: failure });
+  }
   return end({
     kind: 'waiting',
     waitingFor,
@@ -96,11 +115,20 @@ function watchHaSettling({ step, unsettled }: ReturnProgress, situation: Situati
 
 function startNextOperation(progress: ReturnProgress, situation: Situation): GuestDecision {
   const { step, cluster, away, isHeld } = progress;
-  const { pause } = situation.memory;
+  const pause = situation.memory.pause ?? findRequestedPause(progress, situation);
   const operations = listAwaitedOperations(situation);
-  // Before the run pauses over one guest, it starts the others that are down.
-  const candidates = away.filter((one) => one.need !== 'time-to-stop' && (pause === undefined || canStartBeforePause(one, situation)));
+  const hold = away.length === 0 ? undefined : findNodeHold(step, situation);
+  const welcome = away.filter((one) => hold === undefined || !isHeldBack(one, hold, situation));
+  const windowHold = findWindowHold(step, welcome, situation);
+  const allowed = welcome.filter((one) => windowHold?.waiting.includes(one) !== true);
+  // Before the run pauses, it starts the guests that are down.
+  const candidates = allowed.filter((one) => one.need !== 'time-to-stop' && (pause === undefined || canStartBeforePause(one, situation)));
   if (pause !== undefined && candidates.length + operations.length === 0) return end({ kind: 'error', error: pause });
+  // A node's hold is final only when nothing else is left, because it ends if a guest that has failed gets home at its next attempt.
+  if (allowed.length + operations.length === 0 && progress.unsettled === undefined) {
+    if (hold !== undefined) return { actions: away.map(({ guest }) => skipGuest(guest.vmid, hold.why)) };
+    if (windowHold !== undefined) return end({ kind: 'error', error: windowHold.pause });
+  }
   if (situation.isEnding) {
     const queue = { guests: away.map(({ guest }) => guest), hasIdleGuests: false, hasFreeSlot: false };
     return end({ kind: 'waiting', waitingFor: 'asked to stop', progress: ['stopping'], queue });
@@ -126,9 +154,21 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
     const { guest, change } = one;
     const isTargetBusy = guest.node !== change.home && isAtIncomingMigrationLimit(change.home, slots, cluster, situation.config.limits);
     if (!isLeftToHa(one) && (!hasFreeSlot || isTargetBusy)) return undefined;
-    return once(situation, getReturnKey(one), () => sendHome(one, circumstances, situation));
+    return once(
+      situation,
+      getReturnKey(one),
+      () => deferMove(step, one, situation) ?? startWhereItIs(one, hold, situation) ?? sendHome(one, circumstances, situation),
+    );
   });
   return sent ?? waitForGuests(progress, hasFreeSlot, situation);
+}
+
+/** A request to cancel does not stop a return, because a cancellation undoes the same changes. */
+function findRequestedPause({ step, away, unsettled }: ReturnProgress, { observed }: Situation): PauseError | undefined {
+  if (observed.request() !== 'pause') return undefined;
+  const titles = away.map(({ guest }) => formatGuestTitle(guest)).join(', ');
+  const details = [...(titles === '' ? [] : [`not back yet: ${titles}`]), ...(unsettled === undefined ? [] : [unsettled.evidence])];
+  return createUserRequestedPauseError([`paused while returning guests to ${step.node}`, ...details].join('; '));
 }
 
 function getReturnKey({ guest }: AwayGuest): string {
@@ -225,8 +265,4 @@ function waitForGuests({ step, cluster, away, unsettled }: ReturnProgress, hasFr
       ...(unsettled === undefined ? { result: buildStepResult(step.node, situation) } : {}),
     },
   };
-}
-
-export function findNextNode(step: MoveGuestsBackStep, { plan, nodesDone }: RunState): string | undefined {
-  return plan?.nodePlans.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
 }

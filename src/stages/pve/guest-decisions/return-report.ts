@@ -1,17 +1,15 @@
-/** Reports the guests that a return could not move back or start, and decides whether the run may continue. */
-import { listActiveGuestMoves, listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
+/** Reports the guests that a return could not move back or start, and decides whether the step is done. */
+import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { formatRevertCommand, isReportedAsStopping, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { findUnsettledHaState } from '../discovery/ha-settled.ts';
 import type { GuestAction, WaitingOutcome } from './actions.ts';
 import { buildStepResult } from './ha-evacuation.ts';
-import { findNextNode } from './return-guests.ts';
 import { listChangesToRevert } from './return-review.ts';
-import { formatLogHint, getAttempts, type Situation, type StepMemory } from './situation.ts';
+import { formatLogHint, getAttempts, type Situation } from './situation.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 
 /** @param unfinished - What the step was waiting for, if it has timed out. */
@@ -57,46 +55,6 @@ function formatAdvice(change: TemporaryGuestChange, lock: string | undefined, si
   }
   if (isReportedAsStopping(change)) return formatRevertCommand(change);
   return `${remedy} once the cause is fixed${formatLogHint(situation, vmid, kind === 'ha-moved' ? 'ha' : 'ours')}`;
-}
-
-/** A missing ISO image or disk concerns only one guest, and does not mean that the node is broken (`activate_volume` in PVE::Storage::Plugin). */
-const missingVolumePattern = /volume '[^']+' does not exist/;
-
-/** Lists the guests that failed to start on the node for a reason that may affect other guests too. */
-export function listFailedGuestStarts(
-  run: Pick<RunState, 'guests'>,
-  node: string,
-  attempts: StepMemory['guests'],
-): readonly { readonly vmid: number; readonly title: string; readonly why: string }[] {
-  return [...attempts].flatMap(([vmid, { outcome }]) => {
-    if (outcome?.kind !== 'skipped' || missingVolumePattern.test(outcome.why)) return [];
-    const last = listMovesOfGuest(run, vmid)
-      .filter(({ how, from }) => how === 'start' && from === node)
-      .at(-1);
-    return last?.end === 'stayed' && last.begun !== false ? [{ vmid, title: last.title, why: outcome.why }] : [];
-  });
-}
-
-/** The nodes that wait for the lead node are in no plan yet. They would take its kernel in a later run, which knows of no failed start. */
-function describeNextNode(step: MoveGuestsBackStep, { run, config }: Situation): string | undefined {
-  const hasBootedAsLead =
-    step.node === config.lead_node && config.rollback === undefined && run.steps.has(buildNodeStepId(step.node, 'reboot'));
-  return findNextNode(step, run) ?? (hasBootedAsLead ? 'the next node' : undefined);
-}
-
-/** The run pauses if guests do not start on a patched node, because the same packages could break the next node too. */
-export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
-  const { id, node } = step;
-  const nextNode = describeNextNode(step, situation);
-  const failed = listFailedGuestStarts(situation.run, node, situation.memory.guests);
-  const [first] = failed;
-  if (nextNode === undefined || id !== buildNodeStepId(node, 'return') || first === undefined) return undefined;
-  const [does, they] = failed.length === 1 ? ['does', 'it is'] : ['do', 'they are'];
-  return new PauseError('guest.lost', {
-    headline: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
-    evidence: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
-    advice: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
-  });
 }
 
 /**

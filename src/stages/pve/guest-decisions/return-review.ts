@@ -17,6 +17,7 @@ import { deriveGuestState, findGuestChange, isShutdownOperation, type GuestState
 import { findDuePhase, findNodeWhereStartFailed } from './offline-move.ts';
 import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGuest } from './open-shutdown.ts';
 import { getJob, removeOwnJob } from './power.ts';
+import { isBeforeRetryOfReturn } from './return-failures.ts';
 import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from './situation.ts';
 
 export interface AwayGuest {
@@ -215,7 +216,7 @@ function reviewMovedGuest(
     const { askedAtMs: _requestedAtMs, ...restarted } = change;
     return isReportedAsStopping(change) ? [recordChange(restarted)] : needsMove;
   }
-  if (!wasRestartedAfterFailedReturn(guest, situation) || !isUp(situation, guest)) return needsMove;
+  if (!wasRestartedAfterFailedReturn(guest, change.home, situation) || !isUp(situation, guest)) return needsMove;
   return [
     skipGuest(
       guest.vmid,
@@ -235,8 +236,10 @@ export function findAutostartSinceArrival(guest: GuestFacts, situation: Situatio
 }
 
 /** Returns whether an earlier attempt stopped the guest, failed to move it home or to start it there, and started it where it is. */
-function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, situation: Situation): boolean {
-  const moves = listMovesOfGuest(situation.run, vmid).filter((move) => isInherited(move, situation));
+function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, home: string, situation: Situation): boolean {
+  const moves = listMovesOfGuest(situation.run, vmid).filter(
+    (move) => isInherited(move, situation) && !isBeforeRetryOfReturn(move.startedAtMs, home, situation),
+  );
   if (moves.at(-1)?.to === node && findNodeWhereStartFailed(moves) !== undefined) return true;
   return moves.some((move) => move.how === 'offline-migration' && move.end === 'stayed' && move.begun !== false && move.from === node);
 }

@@ -80,6 +80,8 @@ export interface Observation {
    * server, or if the gate has just agreed to a request that the HA manager is about to read.
    */
   maintenanceGate(node: string): MachineDowntimeVerdict | undefined;
+  /** The pause for a patched node that has got worse since its verification. The answer may be half a minute old. */
+  worsenedNode(node: string): PauseError | undefined;
   /** Why Proxmox VE would refuse to migrate the guest, by target node. `not-now` means that it is locked or has just moved. */
   migrationBlockers(guest: GuestFacts, cluster: ClusterState): Readonly<Record<string, readonly string[]>> | 'not-now';
 }

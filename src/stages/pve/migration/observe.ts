@@ -102,6 +102,7 @@ function createReaders(round: Round): FactReaders {
     logFiles: () => context.runtime.ports.store.list(`runs/${context.state().run}`),
     gate: (guest, cluster, circumstances) => assessGuestRestart(guest, cluster, context, circumstances),
     maintenanceGate: providedByStep,
+    worsenedNode: providedByStep,
     migrationBlockers: providedByStep,
   };
 }

@@ -46,6 +46,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { withdrawInheritedHaMaintenanceRequest } from '../steps/ha-maintenance.ts';
+import { assertHaReturnMayBegin } from '../steps/return-permission.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
@@ -154,7 +155,9 @@ export async function executeFinalWave(node: string, after: PlannedStepGroup, co
  * would time out beside it, so the step then runs on its own, after the stopped guests have been started.
  */
 async function endMaintenanceAloneIfBlocked(step: Step, context: RunContext): Promise<void> {
-  if (context.state().steps.get(step.id)?.status === 'done' || (await findDependencyObstacle(step, {}, context)) === undefined) return;
+  if (context.state().steps.get(step.id)?.status === 'done') return;
+  await assertHaReturnMayBegin(step, context);
+  if ((await findDependencyObstacle(step, {}, context)) === undefined) return;
   const isStoppedHere = (change: TemporaryChange) =>
     (change.kind === 'guest-stopped' || change.kind === 'guest-left') && change.home === step.node;
   await revertTemporaryChanges(context.state().temporaryChanges.filter(isStoppedHere), context);

@@ -32,7 +32,7 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   return planRevertSteps([
     ...stoppedOsds,
     ...(code === 'asked' && isTurnInProgress(state) ? temporaryChanges.filter(waits) : temporaryChanges),
-  ]).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
+  ]).map((step) => (step.kind === 'return' ? { ...step, vmids, onlyStarts: true } : step));
 }
 
 function isTurnInProgress({ waves, nodesDone }: RunState): boolean {

@@ -24,6 +24,7 @@ import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenanc
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease, mayFailbackCrossReleases } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
+import { assertHaReturnMayBegin, assertNodeMayTakeHaGuests } from './return-permission.ts';
 import { mayBeMissingQuorumVotes, repeatNodeChecks, waitForOtherNodes } from './wait-for-checks.ts';
 import { readDependenciesOfDisruptedGuests } from '../discovery/dependencies.ts';
 import { identifyGuest } from '../guest-decisions/actions.ts';
@@ -99,8 +100,11 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
 
 export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
-  run: async ({ node }, _remembered, context) => {
+  run: async (step, _remembered, context) => {
+    const { node } = step;
+    assertNodeMayTakeHaGuests(node, context);
     await assertHaFailbackAllowed(node, context, getLastMaintenanceRequests(context).get(node)?.wanted === 'enable');
+    await assertHaReturnMayBegin(step, context);
     await sendMaintenanceRequest(node, 'disable', context);
   },
   // This step does not wait for the node's HA services. The HA manager moves them back, and the later step that returns guests waits for

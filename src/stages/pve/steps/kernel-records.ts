@@ -148,6 +148,7 @@ const causesAfterReboot: Partial<Record<PauseCode, KernelFailure['cause']>> = {
   'rejoin.kernel-error': 'errors',
   'reboot.old-kernel': 'fell-back',
   'rejoin.deadline': 'unhealthy',
+  'return.failed': 'unhealthy',
   'guest.lost': 'unhealthy',
   'guest.unresponsive': 'unhealthy',
 };

@@ -6,14 +6,15 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
-import { findNextNode } from '../guest-decisions/return-guests.ts';
-import { assessReturn, findStartFailureOnPatchedNode, reportStrandedGuests } from '../guest-decisions/return-report.ts';
+import { findNextNode, findReturnFailure, findStartFailureOnPatchedNode } from '../guest-decisions/return-failures.ts';
+import { assessReturn, reportStrandedGuests } from '../guest-decisions/return-report.ts';
 import { listChangesToRevert, recordManuallyStoppedGuests } from '../guest-decisions/return-review.ts';
 import { getMigrationResultsByStep, guestMoverPollIntervalMs, moveGuests } from '../migration/mover.ts';
 import { evaluate } from '../migration/observe.ts';
 import { decideAndPerform } from '../migration/round.ts';
 import { beginRound, createSession } from '../migration/session.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { createNodeHealthReader, readRequestDuringReturn } from './return-permission.ts';
 
 export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
   run: async (step, _remembered, context) => {
@@ -21,9 +22,16 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
     const deadlineMs = context.runtime.ports.clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
     if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
-    const session = createSession(context, { onCommandSuccess: (move) => prefetchForNextNode(step, move, context) });
+    const session = createSession(context, {
+      onCommandSuccess: (move) => prefetchForNextNode(step, move, context),
+      readers: { request: () => readRequestDuringReturn(step, context), worsenedNode: createNodeHealthReader(context) },
+    });
     await decideAndPerform((situation) => recordManuallyStoppedGuests(step.node, situation), session);
     const result = await moveGuests({ goal: 'home', step }, session, deadlineMs);
+    // A guest that keeps the step waiting until its deadline must not hide the failures of others.
+    const failure =
+      result.kind === 'reached' ? undefined : await evaluate((situation) => findReturnFailure(step, situation), beginRound(session));
+    if (failure !== undefined) throw failure;
     await decideAndPerform((situation) => reportStrandedGuests(step, result.kind === 'waiting' ? result : undefined, situation), session);
     const startFailure = await evaluate((situation) => findStartFailureOnPatchedNode(step, situation), beginRound(session));
     if (startFailure !== undefined) throw startFailure;

@@ -252,15 +252,29 @@ testResults([
   ['an offline migration arrives stopped', ended(offline, ok, 'pve2', down), ...arrives('pve2')],
   ['or running, if someone has started the guest', ended(offline, ok, 'pve2', running), ...arrives('pve2')],
   ['or on the node to which someone else moved it', ended(offline, fails(), 'pve3', down), ...arrives('pve3')],
-  ['a failed offline migration leaves the guest as it was', ended(offline, fails(), 'pve1', down), ...stays('pve1 detail=boom')],
+  [
+    'a failed offline migration leaves the guest as it was',
+    ended(offline, fails(), 'pve1', down),
+    ...stays('pve1 detail=boom isTargetSuspect=true'),
+  ],
   [
     'a guest in an odd state has not arrived',
     ended(offline, fails(), 'pve2', reports({ kind: 'odd', word: 'io-error' })),
     ...lostWithLog('pve2: io-error; boom'),
   ],
   ['a start has succeeded', ended('start 101 pve1', fails(quorumLog), 'pve1', running), ...arrives('pve1')],
-  ['a start has failed', ended('start 101 pve1', fails(), 'pve1', down), ...stays('pve1 detail=boom')],
-  ['a paused VM has not started', ended('start 101 pve1', fails(), 'pve1', frozen), ...stays('pve1 detail=boom')],
+  ['a start has failed', ended('start 101 pve1', fails(), 'pve1', down), ...stays('pve1 detail=boom isTargetSuspect=true')],
+  [
+    "a backup's lock is not blamed on the target",
+    ended(offline, fails('VM is locked (backup)'), 'pve1', down),
+    ...stays('pve1 detail=boom'),
+  ],
+  [
+    'a missing CD image is not blamed on the target',
+    ended('start 101 pve1', fails("volume 'local:iso/a.iso' does not exist"), 'pve1', down),
+    ...stays('pve1 detail=boom'),
+  ],
+  ['a paused VM has not started', ended('start 101 pve1', fails(), 'pve1', frozen), ...stays('pve1 detail=boom isTargetSuspect=true')],
   [
     'someone has moved the guest before its start',
     ended('start 101 pve1', fails(), 'pve3', down),

@@ -66,12 +66,6 @@ testReturns([
     { haNodes: {}, journal: operated(1, 'live-migration', 'pve1>pve2', 'under-way'), attempts: { 101: lost }, memory: paused },
     pauses,
   ],
-  [
-    'ignores a request to pause',
-    { guests: [on('pve2')], journal: movedAway(), facts: { request: () => assert.fail() } },
-    ...moveHome(),
-    notBack(101),
-  ],
   ['begins nothing once the process is ending', { guests: [on('pve2')], journal: movedAway(), isEnding: true }, 'waiting: asked to stop'],
   [
     'waits until HA has started a container',

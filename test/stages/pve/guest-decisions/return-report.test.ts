@@ -1,27 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatRevertCommand } from '../../../../src/model/run/temporary-change.ts';
-import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import type { WaitingOutcome } from '../../../../src/stages/pve/guest-decisions/actions.ts';
-import {
-  assessReturn,
-  findStartFailureOnPatchedNode,
-  reportStrandedGuests,
-} from '../../../../src/stages/pve/guest-decisions/return-report.ts';
+import { assessReturn, reportStrandedGuests } from '../../../../src/stages/pve/guest-decisions/return-report.ts';
 import {
   changed,
-  failed,
   maintenanceBegan,
   managed,
   minutesAgo,
   movedAway,
-  neverRan,
   on,
   operated,
-  planned,
   returnStep,
-  revertStep,
   shutDown,
   situate,
   stepPlanned,
@@ -119,75 +110,6 @@ testRows<World & { readonly unfinished?: WaitingOutcome }>(
     ],
   ],
   ({ unfinished, ...world }) => summariseActions(reportStrandedGuests(returnStep, unfinished, situate(world))),
-);
-
-const plan = planned('pve1', 'pve2');
-const started = (end: Parameters<typeof operated>[3], node = 'pve1', vmid = 101): readonly PastEvent[] =>
-  operated(5, 'start', node, end, vmid);
-const noStart: World = { journal: [plan, ...started(failed)], attempts };
-const rebootedLast = [
-  planned('pve1'),
-  stepPlanned(20, { id: 'pve/pve1/reboot', kind: 'reboot', node: 'pve1', why: 'a new kernel', expectedKernel: '6.17.4-2-pve' }),
-  ...started(failed),
-];
-const oneFailure = [
-  'guest.lost',
-  'vm 101 does not start on the patched node pve1, and pve2 would get the same packages',
-  'vm 101: no way',
-  'find the cause before pve2 is patched; then: proxroll resume (you can resume even if it is still stopped)',
-];
-
-test('does not pause a rollback of the lead node', () => {
-  const situation = situate({ ...noStart, journal: rebootedLast, config: { lead_node: 'pve1' } });
-  const config = { ...situation.config, rollback: { node: 'pve1', kind: 'kernel' } as Rollback };
-  assert.equal(findStartFailureOnPatchedNode(returnStep, { ...situation, config }), undefined);
-});
-
-testRows<World>(
-  [
-    ['pauses if a guest does not start on its patched node', noStart, ...oneFailure],
-    [
-      'pauses even if that guest now runs where it was meanwhile',
-      { ...noStart, journal: [plan, ...started(failed), ...started('arrived', 'pve3')] },
-      ...oneFailure,
-    ],
-    [
-      'names all guests that do not start',
-      { journal: [plan, ...started(failed), ...started(failed, 'pve1', 102)], attempts: skipped('no way', 101, 102), facts: logs },
-      'guest.lost',
-      'vm 101, vm 102 do not start on the patched node pve1, and pve2 would get the same packages',
-      'vm 101: no way; vm 102: no way',
-      'find the cause before pve2 is patched; see pve1:/var/lib/proxroll/runs/r1/guest-101-1.log; then: proxroll resume (you can resume even if they are still stopped)',
-    ],
-    ['does not pause after the last node', { ...noStart, journal: [planned('pve1'), ...started(failed)] }],
-    [
-      'pauses after the reboot of the lead node, because a later run would give its kernel to the others',
-      { ...noStart, journal: rebootedLast, config: { lead_node: 'pve1' } },
-      ...oneFailure.map((text) => text.replace('pve2', 'the next node')),
-    ],
-    ['does not pause after the reboot of the last node', { ...noStart, journal: rebootedLast, config: { lead_node: 'pve2' } }],
-    [
-      'does not pause for a lead node that has not rebooted',
-      { ...noStart, journal: [planned('pve1'), ...started(failed)], config: { lead_node: 'pve1' } },
-    ],
-    ['does not pause while reverting', { ...noStart, step: revertStep }],
-    ['does not pause for a start that is still being retried', { ...noStart, attempts: { 101: {} } }],
-    ['does not pause again for a lost guest', { ...noStart, attempts: { 101: { outcome: { kind: 'lost' } } } }],
-    [
-      'does not pause for a guest that has started since',
-      { ...noStart, journal: [plan, ...started(failed), ...started(failed), ...started('arrived')] },
-    ],
-    ['does not pause for a start that never ran', { ...noStart, journal: [plan, ...started(neverRan)] }],
-    [
-      'does not pause for a guest that failed to migrate',
-      { ...noStart, journal: [plan, ...operated(5, 'live-migration', 'pve1>pve2', failed)] },
-    ],
-    ['does not pause for a missing CD image', { ...noStart, attempts: skipped("volume 'local:iso/debian-13.iso' does not exist", 101) }],
-  ],
-  (world) => {
-    const pause = findStartFailureOnPatchedNode(world.step ?? returnStep, situate(world));
-    return pause === undefined ? [] : [pause.code, pause.reason.headline, pause.reason.evidence, pause.reason.advice];
-  },
 );
 
 const began = stepStarted(10, returnStep);

@@ -171,6 +171,7 @@ export function situate(world: World): Situation {
     job: () => ({ kind: 'absent' }),
     isHeldInMaintenance: () => false,
     isHaResource: () => true,
+    worsenedNode: () => undefined,
     gate: () => ({ kind: 'proceed' }),
     ...world.facts,
   };

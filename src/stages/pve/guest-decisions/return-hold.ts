@@ -1,0 +1,92 @@
+/** Decides which running guests do not return for now, because their node is broken or the window has closed. No guest stays down because of that. */
+import type { RunState } from '../../../engine/journal/run-state.ts';
+import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
+import type { PauseError } from '../../../model/run/pause.ts';
+import { formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { markBlocked, rememberGuest, requestPause, skipGuest, startOperation, type GuestAction } from './actions.ts';
+import { findDuePhase } from './offline-move.ts';
+import { describeBlockingFailures, listBlockingFailures } from './return-failures.ts';
+import type { AwayGuest } from './return-review.ts';
+import { getAttempts, isBlockedFor, isUp, type Situation } from './situation.ts';
+
+export interface NodeHold {
+  readonly node: string;
+  readonly why: string;
+  /** The guests that have failed, and may use their remaining attempts to show that the cause has passed. */
+  readonly retried: readonly number[];
+}
+
+export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
+  const failedRejoin = describeFailedRejoin(node, situation.run);
+  if (failedRejoin !== undefined) return { node, why: failedRejoin, retried: [] };
+  const failures = listBlockingFailures(node, situation);
+  if (failures.length === 0) return undefined;
+  // A revert step does not repeat what has failed before it began.
+  const mayRetry = (vmid: number): boolean => id === buildNodeStepId(node, 'return') || getAttempts(situation, vmid).failures.length > 0;
+  return { node, why: describeBlockingFailures(node, failures), retried: failures.map(({ vmid }) => vmid).filter(mayRetry) };
+}
+
+/** Returns the reason if the run is paused because the node has not recovered from its reboot. Only a cancellation gets this far then. */
+export function describeFailedRejoin(node: string, { phase, paused, manualNode }: RunState): string | undefined {
+  const hasFailed = phase === 'paused' && paused?.step === buildNodeStepId(node, 'rejoin') && paused.code.startsWith('rejoin.');
+  // A manual drain is cancelled in order to get its guests back without those checks.
+  return hasFailed && node !== manualNode ? `${node} has failed the checks after its reboot, so no running guest is sent there` : undefined;
+}
+
+export function isHeldBack(one: AwayGuest, { node, retried }: NodeHold, situation: Situation): boolean {
+  return one.change.home === node && !retried.includes(one.guest.vmid) && needsMoveWhileRunning(one, situation);
+}
+
+/** Returns whether the guest is in service on another node, so that its return can wait. */
+function needsMoveWhileRunning({ guest, need }: AwayGuest, situation: Situation): boolean {
+  if (need !== 'move') return need === 'ha-move';
+  return findDuePhase(guest, situation) === undefined && (mayGuestBeRunning(guest) || isUp(situation, guest));
+}
+
+/** Starts a guest that was shut down for its move home on the node where it last ran. Returns `undefined` for any other guest. */
+export function startWhereItIs(
+  { guest, change }: AwayGuest,
+  hold: NodeHold | undefined,
+  situation: Situation,
+): readonly GuestAction[] | undefined {
+  if (change.kind !== 'guest-moved' || hold?.node !== change.home || guest.node === change.home) return undefined;
+  if (findDuePhase(guest, situation) !== 'move') return undefined;
+  return [rememberGuest(guest.vmid, { fallbackReason: hold.why }), startOperation(guest, 'start')];
+}
+
+/** A storage or a service that has only been restarted is back within this time. */
+const recoveryTimeoutMs = 60_000;
+
+/** The last check before a running guest is sent home. Returns `undefined` if it may go. */
+export function deferMove(step: MoveGuestsBackStep, one: AwayGuest, situation: Situation): readonly GuestAction[] | undefined {
+  const { id, node, onlyStarts } = step;
+  const { vmid } = one.guest;
+  if (onlyStarts === true)
+    return needsMoveWhileRunning(one, situation) ? [skipGuest(vmid, 'it is running there, and the run is paused')] : undefined;
+  if (one.change.home !== node || (one.need !== 'move' && one.need !== 'ha-move')) return undefined;
+  const pause = situation.observed.worsenedNode(node);
+  if (pause === undefined || !needsMoveWhileRunning(one, situation)) return undefined;
+  if (!isBlockedFor(situation, vmid, recoveryTimeoutMs)) return markBlocked(situation, vmid);
+  return [id === buildNodeStepId(node, 'return') ? requestPause(situation, pause) : skipGuest(vmid, pause.reason.headline)];
+}
+
+/** The guests that wait for the next window, and the pause that follows once the others are home. */
+export interface WindowHold {
+  readonly waiting: readonly AwayGuest[];
+  readonly pause: PauseError;
+}
+
+/** A closed window holds back the moves that restart a guest. A cancellation has no next window, so it moves them at any time. */
+export function findWindowHold({ node }: MoveGuestsBackStep, away: readonly AwayGuest[], situation: Situation): WindowHold | undefined {
+  const { config, timeline, observed, run } = situation;
+  if (getConfiguredWindowStatus(config, timeline.nowMs).kind !== 'closed') return undefined;
+  if (run.phase === 'paused' || observed.request() === 'stop') return undefined;
+  const isRestarted = ({ guest }: AwayGuest): boolean =>
+    evacuationRestartsGuest(chooseEvacuationMethod(guest, observed.cluster().cluster, config), guest.kind);
+  const waiting = away.filter((one) => isRestarted(one) && needsMoveWhileRunning(one, situation));
+  const titles = waiting.map(({ guest }) => formatGuestTitle(guest)).join(', ');
+  const pause = findClosedWindowPause(`the return to ${node} would restart ${titles}`, config, timeline.nowMs);
+  return pause === undefined || waiting.length === 0 ? undefined : { waiting, pause };
+}

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Rollback } from '../../../../src/model/run/rollback.ts';
+import { findReturnFailure, findStartFailureOnPatchedNode } from '../../../../src/stages/pve/guest-decisions/return-failures.ts';
+import { failedOnTarget, resumedFrom } from './return-failure-events.ts';
+import {
+  changed,
+  failed,
+  maintenanceBegan,
+  managed,
+  movedAway,
+  neverRan,
+  offline,
+  on,
+  operated,
+  planned,
+  returnStep,
+  revertStep,
+  situate,
+  stepPlanned,
+  task,
+  testRows,
+  type World,
+} from './rounds.ts';
+import type { PastEvent } from './situations.ts';
+
+const skipped = (why: string, ...vmids: readonly number[]): Required<World>['attempts'] =>
+  Object.fromEntries(vmids.map((vmid) => [vmid, { outcome: { kind: 'skipped', why } }]));
+const attempts = skipped('no way', 101);
+const logs = { logFiles: () => ['guest-101-1.log', 'guest-101-ha.log'] };
+const plan = planned('pve1', 'pve2');
+const started = (end: Parameters<typeof operated>[3], node = 'pve1', vmid = 101): readonly PastEvent[] =>
+  operated(5, 'start', node, end, vmid);
+const noStart: World = { journal: [plan, ...started(failed)], attempts };
+const rebootedLast = [
+  planned('pve1'),
+  stepPlanned(20, { id: 'pve/pve1/reboot', kind: 'reboot', node: 'pve1', why: 'a new kernel', expectedKernel: '6.17.4-2-pve' }),
+  ...started(failed),
+];
+const oneFailure = [
+  'guest.lost',
+  'vm 101 does not start on the patched node pve1, and pve2 would get the same packages',
+  'vm 101: no way',
+  'find the cause before pve2 is patched; then: proxroll resume (you can resume even if it is still stopped)',
+];
+
+test('does not pause a rollback of the lead node', () => {
+  const situation = situate({ ...noStart, journal: rebootedLast, config: { lead_node: 'pve1' } });
+  const config = { ...situation.config, rollback: { node: 'pve1', kind: 'kernel' } as Rollback };
+  assert.equal(findStartFailureOnPatchedNode(returnStep, { ...situation, config }), undefined);
+});
+
+testRows<World>(
+  [
+    ['pauses if a guest does not start on its patched node', noStart, ...oneFailure],
+    [
+      'pauses even if that guest now runs where it was meanwhile',
+      { ...noStart, journal: [plan, ...started(failed), ...started('arrived', 'pve3')] },
+      ...oneFailure,
+    ],
+    [
+      'names all guests that do not start',
+      { journal: [plan, ...started(failed), ...started(failed, 'pve1', 102)], attempts: skipped('no way', 101, 102), facts: logs },
+      'guest.lost',
+      'vm 101, vm 102 do not start on the patched node pve1, and pve2 would get the same packages',
+      'vm 101: no way; vm 102: no way',
+      'find the cause before pve2 is patched; see pve1:/var/lib/proxroll/runs/r1/guest-101-1.log; then: proxroll resume (you can resume even if they are still stopped)',
+    ],
+    ['does not pause after the last node', { ...noStart, journal: [planned('pve1'), ...started(failed)] }],
+    [
+      'pauses after the reboot of the lead node, because a later run would give its kernel to the others',
+      { ...noStart, journal: rebootedLast, config: { lead_node: 'pve1' } },
+      ...oneFailure.map((text) => text.replace('pve2', 'the next node')),
+    ],
+    ['does not pause after the reboot of the last node', { ...noStart, journal: rebootedLast, config: { lead_node: 'pve2' } }],
+    [
+      'does not pause for a lead node that has not rebooted',
+      { ...noStart, journal: [planned('pve1'), ...started(failed)], config: { lead_node: 'pve1' } },
+    ],
+    ['does not pause while reverting', { ...noStart, step: revertStep }],
+    ['does not pause for a start that is still being retried', { ...noStart, attempts: { 101: {} } }],
+    ['does not pause again for a lost guest', { ...noStart, attempts: { 101: { outcome: { kind: 'lost' } } } }],
+    [
+      'does not pause for a guest that has started since',
+      { ...noStart, journal: [plan, ...started(failed), ...started(failed), ...started('arrived')] },
+    ],
+    ['does not pause for a start that never ran', { ...noStart, journal: [plan, ...started(neverRan)] }],
+    [
+      'does not pause for a guest that failed to migrate',
+      { ...noStart, journal: [plan, ...operated(5, 'live-migration', 'pve1>pve2', failed)] },
+    ],
+    ['does not pause for a missing CD image', { ...noStart, attempts: skipped("volume 'local:iso/debian-13.iso' does not exist", 101) }],
+  ],
+  (world) => {
+    const pause = findStartFailureOnPatchedNode(world.step ?? returnStep, situate(world));
+    return pause === undefined ? [] : [pause.code, pause.reason.headline, pause.reason.evidence, pause.reason.advice];
+  },
+);
+
+const stranded = (vmid: number): readonly PastEvent[] => [...movedAway(vmid), ...failedOnTarget(vmid)];
+const two: World = { journal: [...stranded(101), ...stranded(102)], guests: [on('pve2'), on('pve2', 102)] };
+const one: World = { journal: [plan, ...stranded(101)], guests: [on('pve2')] };
+const failedStart = (vmid: number, outcome = 'start failed') => ({ ...task('vzstart', 5, vmid, outcome), node: 'pve1' });
+const underHa: World = {
+  journal: [...maintenanceBegan('vm:101', 'ct:201'), changed(4, 'ha-moved')],
+  guests: [on('pve2', 101, managed), on('pve3', 201, managed), on('pve1', 103)],
+  tasks: [task('qmigrate', 5, 101, 'migration problems'), failedStart(201)],
+  facts: { taskFailure: (_upid, { outcome = '' }) => ({ why: outcome, isTransient: false }) },
+};
+
+test('offers a repair and an acceptance for a failed return', () => {
+  assert.deepEqual(findReturnFailure(returnStep, situate(two))?.reason, {
+    headline: 'vm 101, vm 102 cannot migrate to pve1',
+    evidence: 'vm 101: it failed; vm 102: it failed',
+    advice: 'fix the cause on pve1, then: proxroll resume; or continue although guests fail there: proxroll resume --accept pve1/return',
+    acceptable: [{ id: 'pve1/return', subject: 'pve1', headline: 'vm 101, vm 102 cannot migrate to pve1' }],
+  });
+});
+
+testRows<World>(
+  [
+    ['pauses for two failures even after the last node', two, 'vm 101, vm 102 cannot migrate to pve1'],
+    [
+      'pauses for two failures of a node that has gone down since',
+      { ...two, cluster: { nodes: offline('pve1') } },
+      'vm 101, vm 102 cannot migrate to pve1',
+    ],
+    ['leaves a revert step to report its guests', { ...two, step: revertStep }],
+    [
+      'does not count failures that the node cannot have caused',
+      { ...two, journal: [...stranded(101), ...movedAway(102), ...operated(5, 'live-migration', 'pve2>pve1', failed, 102)] },
+    ],
+    [
+      'does not count a guest of another node',
+      { ...two, journal: [...stranded(101), ...movedAway(102, { home: 'pve3' }), ...failedOnTarget(102)] },
+    ],
+    ['pauses if the only guest cannot return', one, 'vm 101 cannot migrate to pve1, and pve2 would get the same packages'],
+    ['continues if another guest runs on the node', { ...one, guests: [on('pve2'), on('pve1', 102)] }],
+    ['does not pause for one guest after the last node', { ...one, journal: stranded(101) }],
+    ['leaves one failure on a node that is down to the checks', { ...one, cluster: { nodes: offline('pve1') } }],
+    ['counts the failures of the HA manager', underHa, 'vm 101, ct 201 cannot start on or migrate to pve1'],
+    [
+      'pauses for one HA guest that does not start',
+      { ...underHa, journal: [plan, ...(underHa.journal ?? [])], tasks: [failedStart(201)] },
+      'ct 201 cannot start on pve1, and pve2 would get the same packages',
+    ],
+    ["does not count a backup's lock", { ...underHa, tasks: [task('qmigrate', 5, 101, 'VM is locked (backup)'), failedStart(201)] }],
+    [
+      'does not count a failed migration off the node',
+      { ...underHa, tasks: [{ ...task('qmigrate', 5, 101, 'aborted'), node: 'pve1' }, failedStart(201)] },
+    ],
+    [
+      'forgets the failures of the HA manager when the return is resumed',
+      { ...underHa, journal: [...(underHa.journal ?? []), ...resumedFrom('return.failed')] },
+    ],
+  ],
+  (world) => [findReturnFailure(world.step ?? returnStep, situate(world))?.reason.headline ?? []].flat(),
+);
