@@ -19,6 +19,7 @@ import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/sw
 import type { NodeSpec, WorldSpec } from '../sim/world/spec.ts';
 import { scenarioActionSchema } from '../sim/scenario/action-schema.ts';
 import { drawBadKernel, drawCanaries } from './seed-bad-updates.ts';
+import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
 
 export interface SeedResult {
@@ -73,7 +74,11 @@ function generateScenario(seed: number): GeneratedScenario {
   const config = { ...drawn.config, ...omitUndefined({ timer, hooks }) };
   const {
     drain,
-    work = [...(start.trigger === undefined ? drawWindowOverride(seed, config) : []), ...drawBadKernel(seed, uniformWorld)],
+    work = [
+      ...(start.trigger === undefined ? drawWindowOverride(seed, config) : []),
+      ...drawBadKernel(seed, uniformWorld),
+      ...drawBrokenReturn(seed, uniformWorld),
+    ],
     world = uniformWorld,
   } = (start.trigger === undefined && start.approved === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};
   const only = start.trigger === undefined && drain === undefined ? drawSelection(seed, world) : [];

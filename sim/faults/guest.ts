@@ -34,6 +34,13 @@ export const guestFaults = {
     title: `guest ${vmid} will not start on ${node}`,
     inject: ({ world }) => (world.guest(vmid).failsToStartOn = node),
   }),
+  /** A guest that has been deleted in the meantime is left out. */
+  areRefusedBy: (node: string, vmids: readonly number[]): Fault => ({
+    title: `guests ${vmids.join(', ')} will not start on ${node}`,
+    inject: ({ world }) => {
+      for (const guest of world.guests.all) if (vmids.includes(guest.vmid)) guest.failsToStartOn = node;
+    },
+  }),
   startsAgain: (vmid: number): Fault => ({
     title: `guest ${vmid} can start again`,
     inject: ({ world }) => (world.guest(vmid).failsToStart = false),
@@ -134,6 +141,9 @@ export const guestFaultSyntax = [
   ),
   defineFaultSyntax({ guest: faultVmidSchema, 'fails-to-start-on': z.string() }, (fields) =>
     guestFaults.failsToStartOn(fields.guest, fields['fails-to-start-on']),
+  ),
+  defineFaultSyntax({ node: z.string(), 'cannot-start': z.array(faultVmidSchema).min(1) }, (fields) =>
+    guestFaults.areRefusedBy(fields.node, fields['cannot-start']),
   ),
   defineFaultSyntax({ guest: faultVmidSchema, 'is-locked': z.string() }, (fields) =>
     guestFaults.isLocked(fields.guest, fields['is-locked']),

@@ -11,11 +11,22 @@ export interface Disruption {
   readonly decidedAtMs: number;
 }
 
-/** Lists the commands that interrupt service, or put it at risk. Commands that restore service are left out. */
+/** Lists the commands that interrupt service, or put it at risk, apart from the moves home. */
 export function listDisruptions(history: RunHistory): readonly Disruption[] {
+  return listCommands('disrupts', history);
+}
+
+/** Lists the commands that migrate a running guest back to a node that it has left, or shut it down for that. */
+export function listMovesHome(history: RunHistory): readonly Disruption[] {
+  return listCommands('moves-home', history);
+}
+
+type CommandEffect = 'disrupts' | 'moves-home' | 'harmless';
+
+function listCommands(effect: CommandEffect, history: RunHistory): readonly Disruption[] {
   const { commands } = history.world.log;
   return commands
-    .filter((command, index) => isDisruptive(command, commands.slice(0, index), commands.slice(index + 1), history))
+    .filter((command, index) => classifyCommand(command, commands.slice(0, index), commands.slice(index + 1), history) === effect)
     .filter((command) => !isShutdownForRollback(command, history))
     .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
 }
@@ -29,14 +40,14 @@ function isShutdownForRollback({ action, machine, atMs }: TimedWorldCommand, { j
   return last?.type === 'step.started' && last.step.endsWith('/shut-down');
 }
 
-function isDisruptive(
+function classifyCommand(
   command: TimedWorldCommand,
   earlier: readonly TimedWorldCommand[],
   later: readonly TimedWorldCommand[],
   history: RunHistory,
-): boolean {
-  if (!('vmid' in command)) return command.action !== 'unhold';
-  if (!command.wasUp || ['snapshot', 'rollback', 'unlock'].includes(command.action)) return false;
+): CommandEffect {
+  if (!('vmid' in command)) return command.action === 'unhold' ? 'harmless' : 'disrupts';
+  if (!command.wasUp || ['snapshot', 'rollback', 'unlock'].includes(command.action)) return 'harmless';
   const isSameGuest = (other: TimedWorldCommand): boolean => 'vmid' in other && other.vmid === command.vmid;
   // The HA manager moves or recovers the guests of a node that the run has put into maintenance, without a command for each.
   const wasMovedByHa = (home: string, { action, machine, at }: TimedWorldCommand): boolean =>
@@ -44,11 +55,12 @@ function isDisruptive(
   const goesHome = (move: TimedWorldCommand | undefined): boolean =>
     move?.action === 'migrate' &&
     earlier.some((other) => (other.action === 'migrate' ? isSameGuest(other) && other.node === move.to : wasMovedByHa(move.to, other)));
-  if (command.action === 'migrate') return !goesHome(command);
-  if (command.action === 'restart') return true;
+  if (command.action === 'migrate') return goesHome(command) ? 'moves-home' : 'disrupts';
+  if (command.action === 'restart') return 'disrupts';
   // A guest is also shut down in order to roll it back, or to bring it home if it cannot migrate live.
   const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown' && other.action !== 'unlock');
-  return next?.action !== 'rollback' && !goesHome(next);
+  if (next?.action === 'rollback') return 'harmless';
+  return goesHome(next) ? 'moves-home' : 'disrupts';
 }
 
 function findGuestNodeAt(vmid: number, factIndex: number, { facts, world }: RunHistory): string | undefined {

@@ -3,6 +3,7 @@ import type { RunEvent } from '../../src/model/run/event.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
 import { commandLatencyMs, describeCommand, listDisruptions } from './disruptions.ts';
 import type { RunHistory } from './history.ts';
+import { listReturns } from './returns.ts';
 
 /** A time span in which the run must not begin a disruption. */
 interface StandingRequest {
@@ -14,7 +15,7 @@ interface StandingRequest {
 export function checkRequestsObeyed(history: RunHistory): string | undefined {
   const standing = listStandingRequests(history);
   if (standing.length === 0) return undefined;
-  for (const { command, decidedAtMs } of listDisruptions(history)) {
+  for (const { command, decidedAtMs } of [...listDisruptions(history), ...listReturns(history)]) {
     const request = standing.find(({ fromMs, untilMs }) => fromMs < decidedAtMs && command.atMs < untilMs);
     if (request !== undefined)
       return `${describeCommand(command)} ${formatDuration(command.atMs - request.fromMs)} after the request to ${request.kind}`;
@@ -76,7 +77,7 @@ export function checkPausedRunWaits(history: RunHistory): string | undefined {
   for (const { event } of lifecycle)
     if (event.type === 'run.paused' && (event.headline.trim() === '' || event.advice.trim() === ''))
       return `the pause ${event.code} does not say what happened and what to do`;
-  const early = listDisruptions(history).find(({ command, decidedAtMs }) => {
+  const early = [...listDisruptions(history), ...listReturns(history)].find(({ command, decidedAtMs }) => {
     const last = lifecycle.filter(({ atMs }) => atMs <= command.atMs).at(-1);
     return last?.event.type === 'run.paused' && last.atMs < decidedAtMs;
   });

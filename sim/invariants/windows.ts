@@ -2,10 +2,12 @@
 import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
 import { describeCommand, findDisruptionWhile, listDisruptions, type Disruption } from './disruptions.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
+import { listReturns, restartsGuest } from './returns.ts';
 
 export function findDisruptionOutsideWindows(history: RunHistory): string | undefined {
   if (history.processes.every(({ config }) => config['windows'] === undefined)) return undefined;
-  const disruptions = listDisruptions(history).filter((disruption) => !finishesMachineTurn(disruption, history));
+  const restarts = listReturns(history).filter(({ command }) => restartsGuest(command, history));
+  const disruptions = [...listDisruptions(history), ...restarts].filter((disruption) => !finishesMachineTurn(disruption, history));
   const late = findDisruptionWhile((atMs) => isOutsideWindows(history, atMs), disruptions);
   return late === undefined ? undefined : `${describeCommand(late.command)} outside the maintenance windows`;
 }

@@ -228,6 +228,7 @@ export function healAllFaults({ world, agent }: FaultContext): void {
     if (guest.lock === 'snapshot' && guest.lockedForSnapshot === undefined) guest.lock = undefined;
     guest.failingSnapshotOperations.clear();
     guest.refusal = undefined;
+    guest.failsToStartOn = undefined;
   }
   restoreKernelDamage(world);
 }
