@@ -16,6 +16,7 @@ import {
   type InstalledVersion,
   type RejectionBaseline,
 } from '../../model/packages/rejected-installs.ts';
+import { findProtectedProduct } from '../../model/packages/protected-packages.ts';
 import { getKernelSeriesPackage } from '../../model/packages/rejection.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -85,11 +86,13 @@ export async function reportRejectedInstalls(
   if (first === undefined) return;
   const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true;
   const request = getKernelSeriesPackage(first.name) === undefined ? { node, package: first.name } : { node };
+  const nodeAdvice =
+    findProtectedProduct(first.name) === undefined ? `to take it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
   await context.record({
     type: 'warned',
     subject: node,
     headline: `got ${describeRejectedInstalls(found)} during its upgrade`,
-    advice: isNode ? `to take it back: ${formatRollbackCommand(request)}` : manualDowngradeAdvice,
+    advice: isNode ? nodeAdvice : manualDowngradeAdvice,
     isRejectedInstall: true,
   });
 }

@@ -1,4 +1,5 @@
 /** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
+import { listRejectedInstallNotes } from '../../../engine/machines/remaining-work.ts';
 import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -107,12 +108,14 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
   const installed = getUpgradePackages(before, context);
   const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after.hasOutdatedCeph === true, context);
+  const rejected = listRejectedInstallNotes(node, context.state());
   const done: RunEvent = {
     type: 'node.done',
     node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
-    left: [...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
+    left: [...rejected, ...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
+    ...(rejected.length === 0 ? {} : { failed: true }),
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
