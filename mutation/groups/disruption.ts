@@ -21,6 +21,7 @@ export const disruptionGroup: AreaGroup = {
   ],
   extraTests: {
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
+    'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/rollback/snapshot-repair.test.ts'],
     'stages/os-patching/rollback/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],

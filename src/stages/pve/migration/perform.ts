@@ -35,9 +35,11 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
   const { context } = session;
   switch (action.kind) {
     case 'admit-guests':
-      return session.options.admitGuests?.(action.cluster);
+      await session.options.admitGuests?.(action.cluster);
+      return (await session.options.recheck?.()) === true ? discardObservation(round) : undefined;
     case 'begin-disruption': {
       const hasHookRun = await beginGuestDisruption(action.guest, findNodeInTurn(context) ?? action.guest.node, context);
+      if (hasHookRun) await session.options.recheck?.();
       return hasHookRun ? discardObservation(round) : undefined;
     }
     case 'decide-again':

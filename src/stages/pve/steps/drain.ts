@@ -4,7 +4,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type DrainStep, type StopGuestsStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';
 import { formatManualDrainAdvice, listDrainObstacles } from '../guest-decisions/drain-obstacles.ts';
@@ -24,7 +24,13 @@ import {
   repeatHaMaintenanceRequest,
   withdrawHaMaintenanceRequest,
 } from './ha-maintenance.ts';
-import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from './wait-for-checks.ts';
+import {
+  freshClusterStateMaxAgeMs,
+  mayBeMissingQuorumVotes,
+  repeatNodeChecks,
+  waitForNodeChecksToPass,
+  waitForOtherNodesToBeHealthy,
+} from './wait-for-checks.ts';
 
 const maxStateAgeMs = 60_000;
 
@@ -81,6 +87,22 @@ function toDrainStep(step: StopGuestsStep): DrainStep {
   return { ...step, kind: 'drain' };
 }
 
+/** A node's turn has not begun while its drain waits for its first guest, for example during a backup or a hook. */
+function createRecheck({ node }: DrainStep, context: RunContext): () => Promise<boolean> {
+  const { clock } = context.runtime.ports;
+  let checkedAtMs = clock.elapsed();
+  return async () => {
+    const { guests, steps } = context.state();
+    const hasBegun =
+      guests.some(({ from, end }) => from === node && end !== 'stayed') ||
+      (['maintenance-on', 'upgrade'] as const).some((kind) => steps.get(buildNodeStepId(node, kind))?.status === 'done');
+    if (hasBegun || clock.elapsed() - checkedAtMs < freshClusterStateMaxAgeMs) return false;
+    await waitForOtherNodesToBeHealthy(node, context);
+    checkedAtMs = clock.elapsed();
+    return true;
+  };
+}
+
 function createDrainSession(step: DrainStep, context: RunContext): Session {
   const preconditions = consumePrefetchedPreconditions(step.node, context);
   return createSession(context, {
@@ -94,6 +116,7 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
       return listed;
     },
     admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
+    recheck: createRecheck(step, context),
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     callOffMaintenance: callOffHaMaintenance,

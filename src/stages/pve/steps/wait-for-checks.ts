@@ -188,9 +188,21 @@ export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunConte
  * attempt has left, such as half-installed packages.
  */
 export async function waitForOtherNodes(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
-  const listFindings = (state: ClusterState) =>
-    buildNodeChecks(node, context, {})(state).filter(({ check, subject }) => check === 'online' && subject !== node);
+  const listFindings = (state: ClusterState) => listOfflineNodeFindings(node, state, context);
   if (listFindings(cluster).some(isBlockingFinding)) await waitForChecksToPass(context, node, listFindings);
+}
+
+/** Waits until no other node is offline or has got worse. The node's own checks would object to a guest that its drain is waiting for. */
+export async function waitForOtherNodesToBeHealthy(node: string, context: RunContext): Promise<void> {
+  const listFindings = async (state: ClusterState): Promise<readonly Finding[]> => [
+    ...listOfflineNodeFindings(node, state, context),
+    ...listWorsenedNodeFindings(node, state, await readStoragesOfPatchedNodes(context), context),
+  ];
+  await assertNoNewKernelErrors(node, await waitForChecksToPass(context, node, listFindings), context);
+}
+
+function listOfflineNodeFindings(node: string, cluster: ClusterState, context: RunContext): readonly Finding[] {
+  return buildNodeChecks(node, context, {})(cluster).filter(({ check, subject }) => check === 'online' && subject !== node);
 }
 
 /** Waits for the Ceph checks that concern the whole cluster. The other checks are about guests and reboots, which a restart does not involve. */
