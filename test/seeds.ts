@@ -2,12 +2,14 @@
  * `npm run seeds -- COUNT [--from N]` runs COUNT seeds on all cores, starting at N.
  * `npm run seeds -- --only N` runs one seed and prints its log.
  * `npm run seeds -- --only N --save FILE` saves it as a scenario, which `proxroll rehearse --scenario FILE` replays.
+ * `--weeks` runs seeds of several weeks without a bad update instead, and `--weeks --bad-kernel` ones whose kernel goes wrong later.
  * `--reach` also lists the config keys, operator actions, step kinds and pause codes that none of the seeds reached.
  * `--share I/N` runs only every Nth seed, in this process.
  */
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { runSeed, serializeSeedAsScenario } from './seed-runs.ts';
+import { runWeeksSeed, serializeWeeksSeed, type WeeksKind } from './seed-weeks.ts';
 import { runInParallelProcesses, isInWorkShare, parseWorkShare } from './work-shares.ts';
 import { formatReachReport, listReached, type Reach } from './seed-reach.ts';
 import { formatSeedResult } from './seed-report.ts';
@@ -17,7 +19,9 @@ import { runIfEntryPoint, ToolUsageError, parseToolArgs } from './tool-cli.ts';
 import type { WorkShare } from './work-shares.ts';
 
 const usage =
-  'usage: npm run seeds -- COUNT [--from N] [--share I/N] [--reach], or npm run seeds -- --only N [--save FILE]; seeds and shares count from 1\n';
+  'usage: npm run seeds -- COUNT [--from N] [--share I/N] [--reach], or npm run seeds -- --only N [--save FILE]; either takes [--weeks [--bad-kernel]]; seeds and shares count from 1\n';
+
+const weeksOptions: Readonly<Record<WeeksKind, string>> = { 'good-kernels': ' --weeks', 'bad-kernel': ' --weeks --bad-kernel' };
 
 interface SeedOptions {
   readonly from: number;
@@ -27,6 +31,8 @@ interface SeedOptions {
   /** The scenario file to save the seed to. */
   readonly save: string | undefined;
   readonly reportsReach: boolean;
+  /** It is set for seeds of several weeks. */
+  readonly weeks: WeeksKind | undefined;
   readonly share: WorkShare;
   /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
@@ -49,6 +55,8 @@ function parseOptions(args: readonly string[]): SeedOptions {
         only: { type: 'string' },
         save: { type: 'string' },
         share: { type: 'string' },
+        weeks: { type: 'boolean', default: false },
+        'bad-kernel': { type: 'boolean', default: false },
         reach: { type: 'boolean', default: false },
       },
     },
@@ -61,23 +69,25 @@ function parseOptions(args: readonly string[]): SeedOptions {
   if (
     ![from, count].every((number) => Number.isInteger(number) && number >= 1) ||
     share === undefined ||
+    (values['bad-kernel'] && !values.weeks) ||
     (values.save !== undefined && !isOne)
   )
     throw new ToolUsageError(usage);
-  return { from, count, isOne, save: values.save, reportsReach: values.reach, share, isShare: values.share !== undefined };
+  const weeks = values['bad-kernel'] ? 'bad-kernel' : values.weeks ? 'good-kernels' : undefined;
+  return { from, count, isOne, weeks, save: values.save, reportsReach: values.reach, share, isShare: values.share !== undefined };
 }
 
 export async function runSeedsCli(args: readonly string[]): Promise<0 | 1> {
   const options = parseOptions(args);
-  if (options.save !== undefined) saveSeed(options.from, options.save);
+  if (options.save !== undefined) saveSeed(options, options.save);
   else if (process.send !== undefined) await runSeeds(options, process.send.bind(process));
   else return (await runAndSummarize(options, args)) ? 0 : 1;
   return 0;
 }
 
-function saveSeed(seed: number, file: string): void {
+function saveSeed({ from: seed, weeks }: SeedOptions, file: string): void {
   try {
-    writeFileSync(file, serializeSeedAsScenario(seed), { flag: 'wx' });
+    writeFileSync(file, weeks === undefined ? serializeSeedAsScenario(seed) : serializeWeeksSeed(seed, weeks), { flag: 'wx' });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
@@ -110,13 +120,16 @@ async function runAndSummarize(options: SeedOptions, args: readonly string[]): P
 }
 
 /** Runs the seeds of this share, prints the failures, and passes each outcome to `report`. */
-async function runSeeds({ from, count, share, isOne, reportsReach }: SeedOptions, report: (part: SeedOutcome) => unknown): Promise<void> {
+async function runSeeds(
+  { from, count, share, isOne, reportsReach, weeks }: SeedOptions,
+  report: (part: SeedOutcome) => unknown,
+): Promise<void> {
   for (let seed = from; seed < from + count; seed++) {
     if (!isInWorkShare(seed - from, share)) continue;
-    const result = await runSeed(seed, runProxrollAgent);
+    const result = await (weeks === undefined ? runSeed(seed, runProxrollAgent) : runWeeksSeed(seed, weeks, runProxrollAgent));
     const wrong = result.wrong.length > 0;
     if (isOne) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
-    if (wrong || isOne) process.stdout.write(`${formatSeedResult(result)}\n`);
+    if (wrong || isOne) process.stdout.write(`${formatSeedResult(result)}${weeks === undefined ? '' : weeksOptions[weeks]}\n`);
     report({
       end: formatScenarioEnding(result.rehearsal.ending),
       wrong,

@@ -55,4 +55,5 @@ export function injectFault(context: FaultContext, fault: Fault): void {
 export function injectFaultUnlogged(context: FaultContext, fault: Fault): void {
   if (fault.operatorAction !== undefined) context.operatorActions?.add(fault.operatorAction);
   fault.inject(context);
+  context.world.damage.sample();
 }

@@ -24,6 +24,7 @@ function afterBootOf(world: World, kernel: string, afterMs: number, show: (node:
     const node = world.node(event.node);
     world.timers.after(afterMs, () => {
       if (node.power === 'up' && node.bootId === event.bootId) show(node);
+      world.damage.sample();
     });
   });
 }

@@ -7,7 +7,7 @@ import { defineFaultSyntax, faultVmidSchema } from './syntax.ts';
 /** The migration has long been reported as a success by then. */
 const migrationDamageDelayMs = 5000;
 
-const silentFaults = {
+export const silentFaults = {
   failsAfterMigration: (vmid: number, symptom: 'crashes' | 'hangs'): Fault => ({
     title: `guest ${vmid} ${symptom} after its next live migration`,
     inject: ({ world }) => {
@@ -30,6 +30,14 @@ const silentFaults = {
   failsService: (node: string, service: string): Fault => ({
     title: `${service} fails on ${node}`,
     inject: ({ world }) => void world.node(node).sickUnits.set(service, 'failed'),
+  }),
+  losesInterface: (node: string, link: string): Fault => ({
+    title: `${link} goes down on ${node}`,
+    inject: ({ world }) => void world.node(node).downLinks.add(link),
+  }),
+  degradesPool: (node: string): Fault => ({
+    title: `the ZFS pool of ${node} loses a disk`,
+    inject: ({ world }) => void (world.node(node).zfs = 'degraded'),
   }),
   /** Unlike `loses-storage`, this lasts through a boot, and leaves the storage's last status in the cluster's broadcast. */
   losesPlugin: (node: string, storage: string): Fault => ({
@@ -55,6 +63,10 @@ export const silentDamageSyntax = [
   ),
   defineFaultSyntax({ node, drops: z.literal('guest-traffic') }, (fields) => silentFaults.dropsGuestTraffic(fields.node)),
   defineFaultSyntax({ node, 'fails-service': z.string() }, (fields) => silentFaults.failsService(fields.node, fields['fails-service'])),
+  defineFaultSyntax({ node, 'loses-interface': z.string() }, (fields) =>
+    silentFaults.losesInterface(fields.node, fields['loses-interface']),
+  ),
+  defineFaultSyntax({ node, pool: z.literal('degrades') }, (fields) => silentFaults.degradesPool(fields.node)),
   defineFaultSyntax({ node, 'loses-plugin-of': z.string() }, (fields) => silentFaults.losesPlugin(fields.node, fields['loses-plugin-of'])),
   defineFaultSyntax({ node, 'changes-file': z.string(), to: z.string().optional() }, (fields) =>
     silentFaults.changesFile(fields.node, fields['changes-file'], fields.to),

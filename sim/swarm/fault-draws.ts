@@ -5,6 +5,7 @@
 import { agentFaults } from '../faults/agent.ts';
 import { alertmanagerFaults } from '../faults/alertmanager.ts';
 import { aptFaults } from '../faults/apt.ts';
+import { bootFaults } from '../faults/boots.ts';
 import { cephFaults } from '../faults/ceph.ts';
 import { type Fault, type FaultContext, injectFault } from '../faults/fault.ts';
 import { guestFaults } from '../faults/guest.ts';
@@ -14,6 +15,7 @@ import { getFaultEffect } from '../world/events.ts';
 import type { RandomStream } from '../runtime/random.ts';
 import { GiB } from '../world/spec.ts';
 import { rejectionFaults } from '../faults/rejection.ts';
+import { drawWorsening } from './worsening.ts';
 
 /** The alert that the kind `alert` fires. It blocks a run only if `alertmanager.wait_for` names it. */
 export const randomAlertName = 'DiskFailing';
@@ -173,6 +175,14 @@ const eventFaultDraws: Readonly<Record<string, FaultDraw>> = {
     const node = pickNode(context, stream);
     const isPossible = agent.alive && hasUnfinishedRun() && node !== agent.ownNode && world.node(node).alive;
     return isPossible ? immediately(operatorFaults.acts({ kind: 'starts-another', node })) : [];
+  },
+  'patched node gets worse': ({ world }, stream) => {
+    const fault = drawWorsening(world, stream);
+    return fault === undefined ? [] : immediately(fault);
+  },
+  'manual reboot': (context, stream) => {
+    const node = pickNode(context, stream);
+    return context.world.node(node).alive ? immediately(bootFaults.isRebooted(node)) : [];
   },
   'guest started': ({ world }, stream) => {
     const guests = world.guests.all.filter(

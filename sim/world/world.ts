@@ -6,6 +6,7 @@ import { trackPoolUsage } from '../cluster/pools.ts';
 import { findRoute } from '../cluster/routes.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import { SimBootJournals } from '../hosts/boot-journal.ts';
+import { SimDamageLog } from '../hosts/damage-log.ts';
 import { BootSimulator } from '../hosts/boot.ts';
 import { SimCeph } from '../cluster/ceph.ts';
 import type { CallReplayer } from '../runtime/replay-cache.ts';
@@ -74,6 +75,7 @@ export class World {
   readonly ha: SimHaManager;
   readonly boot: BootSimulator;
   readonly bootJournals: SimBootJournals;
+  readonly damage: SimDamageLog;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
   readonly alertmanager: SimAlertmanager | undefined;
@@ -122,6 +124,8 @@ export class World {
     this.ha = new SimHaManager(this);
     this.boot = new BootSimulator(this);
     this.bootJournals = new SimBootJournals(this.nodes, this.log);
+    this.damage = new SimDamageLog(this);
+    this.damage.sample();
     this.machines = new SimMachines(this, spec.machines ?? {});
     this.controllers = Object.entries(spec.controllers ?? {}).map(([host, controller]) => new SimUnifiController(this, host, controller));
     this.alertmanager = spec.alertmanager === undefined ? undefined : new SimAlertmanager(this, spec.alertmanager);
