@@ -129,6 +129,15 @@ groups:
           description: '{{ with printf "proxroll_node_drained{cluster=%q,node=%q} == 1" $labels.cluster $labels.machine | query }}It is drained for maintenance. {{ end }}It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#packages{{ end }}'
 
+      - alert: ProxrollNodeGotWorse
+        expr: proxroll_update_status{status="got-worse"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.machine }} of {{ $labels.cluster }} got worse on its new kernel'
+          description: 'No other node gets that kernel. On the node where proxroll runs: proxroll check'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#node-health{{ end }}'
+
       - alert: ProxrollMachineSecurityPending
         expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400
         for: 15m

@@ -85,8 +85,12 @@ export function getSuspectKernelKey({ kernel }: Pick<SuspectKernel, 'kernel'>): 
   return { kind: 'failed-kernel', names: [kernel] };
 }
 
-export function formatSuspectPackages({ kernel, companions }: Pick<SuspectKernel, 'kernel' | 'companions'>): string {
-  return `suspect: ${[`kernel ${kernel}`, ...companions].join(', ')}`;
+export function listSuspectPackages({ kernel, companions }: Pick<SuspectKernel, 'kernel' | 'companions'>): readonly string[] {
+  return [`kernel ${kernel}`, ...companions];
+}
+
+export function formatSuspectPackages(suspect: Pick<SuspectKernel, 'kernel' | 'companions'>): string {
+  return `suspect: ${listSuspectPackages(suspect).join(', ')}`;
 }
 
 export function formatKernelRollbackAdvice({ node }: Pick<SuspectKernel, 'node'>): string {

@@ -36,6 +36,7 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
     onUpcomingRun: ignore,
     onOperatorNeeded: ignore,
     onLostDrain: ignore,
+    onNodeWorsened: ignore,
     onError: ignore,
     onKilled: ignore,
     waitForPending: () => Promise.resolve(),

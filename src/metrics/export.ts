@@ -146,6 +146,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     // Nothing needs to be done here, because the exported metrics already show that the run is paused.
     onOperatorNeeded: () => undefined,
     onLostDrain: () => undefined,
+    onNodeWorsened: () => undefined,
     onKilled: () => undefined,
     onError: () => {
       const run = lastRun?.run;

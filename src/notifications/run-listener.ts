@@ -2,6 +2,7 @@
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { RunExecutionResult } from '../engine/lifecycle/execute-run.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { NodeWorsening } from '../model/inventory/inventory.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';
 import type { LostDrain } from '../model/run/lost-drain.ts';
@@ -23,6 +24,8 @@ export interface RunListener {
   onOperatorNeeded(state: RunState, occasion: ReminderOccasion): void;
   /** Reports that a node is still drained, although the journal of its drain is lost, or that such a node has been released. */
   onLostDrain(drain: LostDrain, status: 'drained' | 'released'): void;
+  /** Reports that a refresh has found a new way in which a patched node got worse. */
+  onNodeWorsened(node: string, worsening: NodeWorsening, clusterState: ClusterState): void;
   /** Reports that the service ended with an error, which may also happen before a run has begun. */
   onError(error: unknown, canResume: boolean): void;
   /** Reports that the service was killed while no run was active, so that the message of a start or an end may be missing. */

@@ -262,6 +262,21 @@ tests:
               summary: Security updates for pve3 of homelab have been waiting for 8d 0h 0m 0s
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
               description: 'On the node where proxroll runs: proxroll why-not pve3'
+  - name: a node that got worse must be named until it has recovered
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x30' }
+      - { series: 'proxroll_update_status{cluster="homelab",stage="pve",machine="pve3",status="got-worse"}', values: '1x12 stale' }
+    alert_rule_test:
+      - alertname: ProxrollNodeGotWorse
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: pve, machine: pve3, status: got-worse }
+            exp_annotations:
+              summary: pve3 of homelab got worse on its new kernel
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#node-health
+              description: 'No other node gets that kernel. On the node where proxroll runs: proxroll check'
+      - { alertname: ProxrollNodeGotWorse, eval_time: 2h }
   - name: unknown updates, old security updates of a guest and ended support must name the machine
     interval: 5m
     input_series:

@@ -80,6 +80,7 @@ const actions = createCliActions(
       onUpcomingRun: never,
       onOperatorNeeded: never,
       onLostDrain: never,
+      onNodeWorsened: never,
       onKilled: never,
       onError: never,
       waitForPending: never,

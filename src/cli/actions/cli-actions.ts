@@ -84,7 +84,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...createLostDrainActions(runtime, listener),
     ...createHoldActions(runtime, localShell, caller),
     ...createRejectionActions(runtime, caller),
-    ...createInventoryActions(runtime, isServiceActive, async () => {
+    ...createInventoryActions(runtime, listener, isServiceActive, async () => {
       if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();
     }),
     remindOfDrainedNode: () => remindOfDrainedNode(runtime, listener),

@@ -6,13 +6,16 @@ import type { Runtime } from '../../engine/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
 import { saveRefreshedInventory } from '../../inventory/save.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { RunListener } from '../../notifications/run-listener.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
+import { reportWorsenedNodes } from './worsening-alerts.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
   runtime: Runtime,
+  listener: RunListener,
   isServiceActive: () => Promise<boolean>,
   onRefreshed: () => Promise<void>,
 ): Pick<CliActions, 'readInventory' | 'refreshInventory'> {
@@ -25,6 +28,8 @@ export function createInventoryActions(
       const cluster = await discoverCluster(runtime);
       const reason = await findReasonToKeepPackageLists(store, cluster);
       const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined });
+      // The alert comes first, so that a full disk does not prevent it.
+      await reportWorsenedNodes(store, listener, inventory, cluster);
       await saveRefreshedInventory(runtime.ports, inventory);
       await onRefreshed();
       return reason && `the package lists were not refreshed, because ${reason}`;

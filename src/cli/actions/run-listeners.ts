@@ -5,6 +5,7 @@ import type { Alarm, NotificationMessage } from '../../model/notifications/messa
 import { getClusterName, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
+import { buildWorseningNotification } from '../../notifications/worsening-message.ts';
 import {
   buildRunBlockedNotification,
   buildRunFailedNotification,
@@ -107,6 +108,10 @@ export function createNotificationListener(
       const build = status === 'drained' ? buildLostDrainReminderNotification : buildLostDrainReleaseNotification;
       notify(build(origin.cluster, drain, clock.now()));
     },
+    onNodeWorsened: (node, worsening, clusterState) => {
+      onClusterState(clusterState);
+      notify(buildWorseningNotification(origin, clock.now(), node, worsening));
+    },
     onError: (error, canResume) => {
       notifyPause();
       const run = canResume ? 'resumable' : latest === undefined ? 'not-started' : 'not-resumable';
@@ -134,6 +139,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onUpcomingRun: (run, clusterState) => listeners.forEach((listener) => listener.onUpcomingRun(run, clusterState)),
     onOperatorNeeded: (state, occasion) => listeners.forEach((listener) => listener.onOperatorNeeded(state, occasion)),
     onLostDrain: (drain, status) => listeners.forEach((listener) => listener.onLostDrain(drain, status)),
+    onNodeWorsened: (...details) => listeners.forEach((listener) => listener.onNodeWorsened(...details)),
     onError: (error, canResume) => listeners.forEach((listener) => listener.onError(error, canResume)),
     onKilled: (why) => listeners.forEach((listener) => listener.onKilled(why)),
     waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),

@@ -1,7 +1,14 @@
 /** Describes the JSON of pending updates. */
 import type { OutdatedKernelPin } from '../../model/cluster/kernel-pin.ts';
 import type { GuestListRow } from '../../model/guests/guest.ts';
-import { cveFixStates, updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import {
+  cveFixStates,
+  updateClasses,
+  type CveFix,
+  type InventoryRow,
+  type NodeWorsening,
+  type PendingUpdate,
+} from '../../model/inventory/inventory.ts';
 import type { CveSearch } from '../../model/inventory/search.ts';
 import { updateStatuses, type InventoryTotals, type UpdateCounts } from '../../model/inventory/status.ts';
 import type { buildInventoryJson, buildInventorySummaryJson } from '../../report/updates/json.ts';
@@ -65,6 +72,18 @@ const skipReason = object<NonNullable<InventoryRow['skipReason']>>({
   fix: [optional(advice), 'What would get it patched.', { as: 'remedy' }],
 });
 
+const worseningFinding = object<NodeWorsening['findings'][number]>({
+  id: [text, 'It stays the same while the finding lasts.'],
+  headline: [text, 'What is worse than before the update.'],
+});
+
+const worsening = object<NodeWorsening>({
+  kernel: [text, 'The kernel that other nodes do not run yet.'],
+  suspects: [texts, 'The kernel and the packages that took effect with it.'],
+  findings: [list(worseningFinding), 'The differences from the state before the update.'],
+  holdsKernel: [boolean, 'True if no run gives that kernel to another node.'],
+});
+
 const pendingUpdate = object<PendingUpdate>({
   ...versionChangeFields,
   class: [oneOf(...updateClasses), '`unclassified` means that the vendor does not say whether it is a security update.'],
@@ -119,6 +138,7 @@ const machine = object<InventoryJson['machines'][number]>({
   rejectedVersions: [optional(texts), 'The rejected versions that are still installed.'],
   lastPatchedAtMs: [optional(number), 'When a run last patched it.'],
   drainedSinceMs: [optional(number), 'When `proxroll drain` emptied the node.'],
+  worsening: [optional(worsening), 'How the node has got worse since its update.'],
   skipReason: [optional(skipReason), 'Why the next run skips it.'],
   packages: [optional(list(pendingUpdate)), 'Its pending updates, if the command named the machine.'],
   cveFixes: [optional(list(cveFix)), 'The CVE fixes that are tracked, if the command named the machine.'],

@@ -90,6 +90,9 @@ const rowSchema = z.object({
   lastPatchedAtMs: timeMs.exactOptional(),
   hasUpdateCommand: z.literal(true).exactOptional(),
   drainedSinceMs: z.number().exactOptional(),
+  worsening: z
+    .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, headline: text })), holdsKernel: z.boolean() })
+    .exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: references,
 });

@@ -42,6 +42,7 @@ export interface InventoryRow {
   readonly lastPatchedAtMs?: number;
   /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
   readonly drainedSinceMs?: number;
+  readonly worsening?: NodeWorsening;
   /** Why the next run will skip the machine. It is missing if the next run will include it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
   /**
@@ -49,6 +50,17 @@ export interface InventoryRow {
    */
   readonly hasUpdateCommand?: true;
   readonly cveFixes: readonly CveFix[];
+}
+
+/** How a node has got worse on a kernel that other nodes do not run yet. */
+export interface NodeWorsening {
+  readonly kernel: string;
+  /** The kernel, and the firmware, microcode and modules that took effect with it. */
+  readonly suspects: readonly string[];
+  /** An `id` stays the same while its finding lasts. */
+  readonly findings: readonly { readonly id: string; readonly headline: string }[];
+  /** False if the findings are only warnings. */
+  readonly holdsKernel: boolean;
 }
 
 /** An attempt by proxroll to refresh a machine's package lists. It is recorded because package managers do not record their failures. */

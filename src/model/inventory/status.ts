@@ -6,6 +6,7 @@ import { measureAge } from '../time/age.ts';
 
 /** The statuses, worst first. Only `up-to-date` may be shown as healthy. */
 export const updateStatuses = [
+  'got-worse',
   'out-of-support',
   'security-updates',
   'unknown',
@@ -22,6 +23,7 @@ export const updateStatuses = [
 export type UpdateStatus = (typeof updateStatuses)[number];
 
 export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
+  'got-worse': 'got worse',
   'out-of-support': 'out of support',
   'security-updates': 'security updates',
   unknown: 'unknown',
@@ -125,7 +127,7 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   const isOutOfSupport = hasSupportEnded(row.release?.supportEndsOn, nowMs);
   const finish = (status: UpdateStatus, details: Partial<AssessedRow>): AssessedRow => ({
     row,
-    status: isOutOfSupport ? 'out-of-support' : status,
+    status: row.worsening?.holdsKernel === true ? 'got-worse' : isOutOfSupport ? 'out-of-support' : status,
     isOutOfSupport,
     ...details,
   });

@@ -2,6 +2,7 @@
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
@@ -61,6 +62,7 @@ function listFacts({
     ['updates', counts === undefined ? 'unknown' : counts.pending === 0 ? 'none' : formatUpdateCounts(counts)],
     ['restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
     ['kernel', kernelPin === undefined ? '' : `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],
+    ['health', row.worsening === undefined ? '' : describeWorsening(row.worsening)],
     ['rejected', reading?.rejectedVersions === undefined ? '' : `still in use: ${reading.rejectedVersions.join(', ')}`],
     ['why unknown', whyUnknown ?? ''],
     ['on hold', reading?.heldPackages.join(', ') ?? ''],
@@ -72,6 +74,7 @@ function listFacts({
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['next run', skipReason === undefined ? included : `skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
+    ['fix', row.worsening === undefined ? '' : formatWorseningAdvice(row.name)],
     ['fix', skipReason?.fix ?? ''],
   ];
 }

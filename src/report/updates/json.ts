@@ -44,6 +44,7 @@ function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boo
     manualRestartAdvice: assessment.needsRestart === true ? reading?.manualRestartAdvice : undefined,
     lastPatchedAtMs,
     drainedSinceMs,
+    worsening: row.worsening,
     skipReason,
     ...(withPackages ? { packages: reading?.updates, cveFixes } : {}),
   };

@@ -8,6 +8,7 @@ import {
   type InventoryAssessment,
   type UpdateCounts,
 } from '../../model/inventory/status.ts';
+import { describeWorsening } from '../../model/inventory/worsening.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatDuration, formatShortList, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -78,7 +79,11 @@ function formatSummary(
 ): readonly string[] {
   const { updates, enrolled, notEnrolled, unknown, outOfSupport, needRestart, skipped } = totals;
   const countMachines = (count: number, what: string) => (count === 0 ? [] : [`${pluralize(count, 'machine')} ${what}`]);
+  const worsened = rows.flatMap(({ name, worsening }) =>
+    worsening === undefined ? [] : `${name} ${worsening.holdsKernel ? 'got' : 'may have got'} worse on kernel ${worsening.kernel}`,
+  );
   const problems = [
+    ...worsened,
     ...countMachines(outOfSupport, 'out of support'),
     ...(updates.pending === 0 ? [] : [`${unknown === 0 ? '' : 'at least '}${formatUpdateCounts(updates)}`]),
     ...countMachines(unknown, 'without current data'),
@@ -93,10 +98,10 @@ function formatSummary(
     ...countMachines(skipped, 'that the next run will skip'),
     ...(guestListError === undefined ? [] : [guestListError]),
   ];
-  const isUpToDate = status === 'up-to-date';
+  const isUpToDate = status === 'up-to-date' && worsened.length === 0;
   const verdict = isUpToDate ? `${pluralize(enrolled, 'machine')} up to date` : problems.join('; ') || updateStatusLabels[status];
   const others = notEnrolled === 0 ? '' : ` Not checked: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`;
-  const colour = isUpToDate ? 'green' : outOfSupport > 0 || updates.security > 0 ? 'red' : 'yellow';
+  const colour = isUpToDate ? 'green' : status === 'got-worse' || outOfSupport > 0 || updates.security > 0 ? 'red' : 'yellow';
   return formatHeadline(`${verdict}. ${formatCheckAge(refreshedAtMs, assessed, nowMs)}${others}${hint}`, colour, options);
 }
 
@@ -149,6 +154,7 @@ function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnown
     names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
   const isSkipExplained = skipReason !== undefined && whyUnknown?.endsWith(skipReason.why) === true;
   return [
+    ...(row.worsening === undefined ? [] : [describeWorsening(row.worsening)]),
     ...(isOutOfSupport ? [`support for ${release?.name} ended ${formatSupportEnd(release ?? {})}`] : []),
     ...(whyUnknown === undefined ? [] : [whyUnknown]),
     ...(securitySinceMs === undefined ? [] : [`security updates pending since ${formatDay(securitySinceMs)}`]),

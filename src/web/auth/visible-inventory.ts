@@ -40,6 +40,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       release,
       lastPatchedAtMs,
       drainedSinceMs,
+      worsening: row.worsening && { kernel: '', suspects: [], findings: [], holdsKernel: row.worsening.holdsKernel },
       reading: reading && redactReading(reading),
       readError: readError === undefined ? undefined : hiddenReason,
       skipReason: skipReason && { why: hiddenReason },

@@ -33,6 +33,7 @@ export function toDisplayedInventory(
 }
 
 export const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
+  'got-worse': 'bad',
   'out-of-support': 'bad',
   'security-updates': 'bad',
   unknown: 'warn',

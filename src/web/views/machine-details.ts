@@ -1,6 +1,7 @@
 /** Renders everything that the inventory knows about one machine, including its pending packages. */
-import { updateClasses, type CveFix, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import { describeKernelHold, describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -20,12 +21,20 @@ export function renderMachineDetails(assessed: AssessedRow, isRestricted: boolea
   return markup`<article>
     ${renderHeading({ tone: tonesByStatus[status], status: updateStatusLabels[status], context: describeMachineKind(row), title: row.name || row.title })}
     ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled ? 'warn' : 'neutral', 'No current data', whyUnknown)}
+    ${renderWorsening(row, isRestricted)}
     <dl class="facts card">${facts}</dl>
     ${
       isRestricted
         ? markup`<p class="soft">Package names, CVEs and reasons require Sys.Audit on every node and VM.Audit on every guest.</p>`
         : markup`${renderUpdates(assessed, nowMs)}${renderInstalledFixes(row.cveFixes, nowMs)}`
     }</article>`;
+}
+
+function renderWorsening({ name, worsening }: InventoryRow, isRestricted: boolean): SafeHtml {
+  if (worsening === undefined) return emptyHtml;
+  const details = `${capitalizeSentence(describeWorsening(worsening))}. ${describeKernelHold(worsening)} ${capitalizeSentence(formatWorseningAdvice(name))}`;
+  const title = `It ${worsening.holdsKernel ? 'got' : 'may have got'} worse after its update`;
+  return renderNote(worsening.holdsKernel ? 'bad' : 'warn', title, isRestricted ? 'The reason is hidden from your account' : details);
 }
 
 function listFacts(

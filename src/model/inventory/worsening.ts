@@ -1,0 +1,16 @@
+/** Describes a node that got worse on a new kernel, in the same words for the terminal, the web UI and notifications. */
+import type { NodeWorsening } from './inventory.ts';
+
+export function describeWorsening({ findings, suspects }: NodeWorsening): string {
+  return `${findings.map(({ headline }) => headline).join('; ')}; suspect: ${suspects.join(', ')}`;
+}
+
+export function describeKernelHold({ kernel, holdsKernel }: NodeWorsening): string {
+  return holdsKernel
+    ? `While this lasts, no run gives kernel ${kernel} to another node.`
+    : `This alone does not hold kernel ${kernel} back.`;
+}
+
+export function formatWorseningAdvice(node: string): string {
+  return `for the details: proxroll check; to keep that kernel off all nodes: proxroll rollback ${node}`;
+}
