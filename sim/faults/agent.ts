@@ -33,6 +33,7 @@ export const agentFaults = {
   /** The clocks of all nodes jump together, as they would if their time server were wrong. */
   clockJumps: (ms: number): Fault => ({
     title: `clock jumps by ${ms / 1000} s`,
+    effect: { kind: 'sets-clock' },
     inject: ({ world }) => {
       for (const node of world.nodes) node.setClockOffset(node.clockOffsetMs + ms, world.timers.now());
     },

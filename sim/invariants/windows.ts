@@ -1,5 +1,6 @@
 /** Checks that no disruption begins outside the maintenance windows. */
 import { createWallClock, isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
+import { getFaultEffect } from '../world/events.ts';
 import { describeCommand, findDisruptionWhile, listDisruptions, type Disruption } from './disruptions.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
 import { listReturns, restartsGuest } from './returns.ts';
@@ -12,10 +13,17 @@ export function findDisruptionOutsideWindows(history: RunHistory): string | unde
   return late === undefined ? undefined : `${describeCommand(late.command)} outside the maintenance windows`;
 }
 
-/** Returns whether the windows forbid a command. The clock may have jumped at any time between two journal entries, so both count. */
+/**
+ * Returns whether the windows forbid a command. The journal entries before and after it show the clock. Both count, because a boot may
+ * have changed the clock in between, unless a fault has set the clock since the earlier one.
+ */
 function isOutsideWindows(history: RunHistory, atMs: number): boolean {
   const past = history.journal.filter((entry) => entry.atMs <= atMs);
-  return [past.at(-1), history.journal[past.length]].every(
+  const [before, after] = [past.at(-1), history.journal[past.length]];
+  const wasSetBetween = (fromMs = 0, toMs = 0): boolean =>
+    history.facts.some((fact) => fact.atMs >= fromMs && fact.atMs <= toMs && getFaultEffect(fact.event, 'sets-clock') !== undefined);
+  const isBeforeOutdated = after !== undefined && wasSetBetween(before?.atMs, atMs) && !wasSetBetween(atMs, after.atMs);
+  return (isBeforeOutdated ? [after] : [before, after]).every(
     (entry) => entry === undefined || isWindowClosed(history, atMs, atMs + entry.wallMs - entry.atMs),
   );
 }

@@ -139,6 +139,7 @@ export type FaultEffect =
   | { readonly kind: 'flaps'; readonly node: string }
   | { readonly kind: 'makes-kernel-complain'; readonly node: string; readonly says: string }
   | { readonly kind: 'takes-qdevice' }
+  | { readonly kind: 'sets-clock' }
   | { readonly kind: 'deletes-guest'; readonly vmid: number }
   | { readonly kind: 'brings-guest'; readonly vmid: number; readonly node: string }
   /** This effect and the following ones are manual actions of an operator. */
