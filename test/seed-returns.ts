@@ -2,17 +2,14 @@
 import { SeededRandom } from '../sim/runtime/random.ts';
 import type { WorldSpec } from '../sim/world/spec.ts';
 
-/** In 15 % of the worlds, all guests of a patched node or one of them can no longer start there, which also fails a live migration. */
+/** In 15 % of the worlds, guests no longer start on a node that has rebooted, which also fails a live migration. Mostly all are affected. */
 export function drawBrokenReturn(seed: number, { nodes, guests = {} }: WorldSpec): readonly Readonly<Record<string, unknown>>[] {
   const stream = new SeededRandom(seed).stream('broken return');
-  const listVmids = (node: string): readonly number[] =>
-    Object.entries(guests).flatMap(([vmid, { on }]) => (on === node ? [Number(vmid)] : []));
-  const due = Object.entries(nodes).flatMap(([node, { newKernel }]) =>
-    newKernel !== undefined && listVmids(node).length > 0 ? [node] : [],
-  );
-  if (due.length === 0 || !stream.chance(0.15)) return [];
-  const crowded = due.filter((name) => listVmids(name).length > 1);
-  const node = stream.pick(crowded.length > 0 ? crowded : due);
-  const vmids = stream.chance(0.75) ? listVmids(node) : [stream.pick(listVmids(node))];
-  return [{ when: `pve/${node}/rejoin done`, node, 'cannot-start': vmids }];
+  if (!stream.chance(0.15)) return [];
+  const affectsAll = stream.chance(0.75);
+  return Object.keys(nodes).flatMap((node) => {
+    const own = Object.entries(guests).flatMap(([vmid, { on }]) => (on === node ? [Number(vmid)] : []));
+    if (own.length === 0) return [];
+    return [{ when: `pve/${node}/rejoin done`, node, 'cannot-start': affectsAll ? own : [stream.pick(own)] }];
+  });
 }
