@@ -49,6 +49,7 @@ function decideAfterFailure(move: GuestMove, failure: FailedGuestOperation, situ
     return findGuestChange(situation.run, vmid) === undefined
       ? [recordChange({ kind: 'guest-stopped', ...identifyGuest(move, stoppedOn) })]
       : [];
+  if (failure.isDeleted === true) return forgetDeletedGuest(vmid, situation);
   const failures = [...getAttempts(situation, vmid).failures, { how, to, why }];
   const count = rememberGuest(vmid, { failures });
   if (how === 'start') return [count, ...decideAfterFailedStart(move, failure, failures, situation)];
@@ -57,6 +58,12 @@ function decideAfterFailure(move: GuestMove, failure: FailedGuestOperation, situ
   const corrections = correctChange(move, failure, situation);
   if (refusal === 'busy') return [...corrections, rememberGuest(vmid, { retryAtMs: situation.nowMs + busyRetryDelayMs })];
   return [...corrections, count, ...pauseIfOutOfAttempts(move, failures, situation)];
+}
+
+/** A deleted guest is no longer in the way, and there is nothing to start or move back. */
+function forgetDeletedGuest(vmid: number, { run }: Situation): readonly GuestAction[] {
+  const change = findGuestChange(run, vmid);
+  return change === undefined ? [] : [closeChange(change, { detail: 'the guest no longer exists', gone: true })];
 }
 
 function decideAfterFailedStart(

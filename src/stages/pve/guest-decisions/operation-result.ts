@@ -49,7 +49,7 @@ export function decideOperationResult(move: GuestMove, situation: Situation): Gu
   const failure = describeCommandFailure(move, operation, situation);
   const node = observed.location(move.vmid);
   if (node === undefined)
-    return recordResult(move, { ...failure, kind: 'stayed', why: 'the guest has been deleted' }, operation, situation);
+    return recordResult(move, { ...failure, kind: 'stayed', why: 'the guest has been deleted', isDeleted: true }, operation, situation);
   const guest = { node, vmid: move.vmid, kind: move.kind };
   const current = observed.status(guest);
   if (current.kind === 'not-here') return retryLater(`${move.title} is moving to another node right now`);

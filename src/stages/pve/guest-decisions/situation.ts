@@ -135,6 +135,8 @@ export interface FailedGuestOperation {
   readonly refusal: GuestCommandFailureKind | 'cancelled';
   /** False if `qm` or `pct` was never started. */
   readonly begun: boolean;
+  /** True if the guest no longer exists. */
+  readonly isDeleted?: true;
   /** The node on which the failure left the guest stopped. If it is missing, the guest is where and as it was before. */
   readonly stoppedOn?: string;
 }
