@@ -3,6 +3,7 @@ import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../gates/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { suggestReleasingHold } from '../../../model/cluster/held-nodes.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isMethodUsableForRebalancing } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -106,7 +107,11 @@ function migrate(
     // If only the reservations for other moves are in the way, the guest waits until the real usage of those guests is known.
     if ('node' in chooseDrainTarget(guest, cluster, situation, { queued, blockers })) return [];
     if (!isBlockedFor(situation, guest.vmid, noTargetTimeoutMs)) return markBlocked(situation, guest.vmid);
-    return [requestPause(situation, createNoTargetPause(guest, choice.refused))];
+    const release = suggestReleasingHold(
+      cluster,
+      (released) => 'node' in chooseDrainTarget(guest, released, situation, { queued, blockers }),
+    );
+    return [requestPause(situation, createNoTargetPause(guest, choice.refused, release))];
   }
   const unblock = rememberGuest(guest.vmid, { blockedSinceMs: undefined });
   if (isTargetBusy(choice.node, cluster, situation)) return [unblock];
@@ -116,12 +121,12 @@ function migrate(
   return [unblock, ...recordMove(guest, choice.node, situation), startOperation(guest, how, choice.node)];
 }
 
-function createNoTargetPause(guest: GuestFacts, refusals: readonly string[]): PauseError {
+function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], release: string | undefined): PauseError {
   return new PauseError('drain.no-target', {
     headline: `cannot move ${formatGuestTitle(guest)} off ${guest.node}: no other node can take it`,
     evidence: refusals.join('; '),
     advice: (retry) =>
-      `free up capacity on another node, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
+      `${release ?? 'free up capacity on another node'}, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 

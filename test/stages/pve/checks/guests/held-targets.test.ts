@@ -18,3 +18,13 @@ for (const [title, world, check, node] of [
     assert.ok(line.includes(`[${check}]`), line);
     assert.equal(/proxroll unhold (\w+)/.exec(line)?.[1], node, line);
   });
+
+test('a drain names the hold that has taken its last target away', async () => {
+  const { events } = await run(`nodes: { pve3: { hold: disk } }
+do: [{ when: pve/pve2/drain started, person: holds, node: pve1, because: fans }, { when: pve/pve2/drain started, kill: agent, restart-after: 60s }]
+guests: { 105: { on: pve2, memory: 1GiB }, 106: { on: pve2, memory: 1GiB } }
+config: { limits: { moves_at_once: 1 } }
+expect: { run: paused, pause: drain.no-target }`);
+  const [pause] = events.flatMap((event) => (event.type === 'run.paused' ? [event] : []));
+  assert.match(pause?.advice ?? '', /^to release the hold: proxroll unhold pve1, or /);
+});
