@@ -68,6 +68,19 @@ expect: { run: finished, nodes: { each: { packages-pending: 0 } } }`);
     assert.doesNotMatch(result.history.printed, /rollback|"failure"/);
   });
 
+test('names no suspect if the node loses power during the trial', async () => {
+  const result = await run(`${withAgent}
+do:
+  - ${regression('boot', 'pve-qemu-kvm', '10.2.1-1')}
+  - { when: +1m after pve/pve2/canary-102 started, node: pve2, does: power-cycles }
+  - { when: +5m after run paused, person: resumes }
+expect: { run: paused }`);
+  assert.deepEqual(
+    listPauses(result).map(({ code }) => code),
+    ['canary.not-tried', 'canary.failed'],
+  );
+});
+
 test('tries a version that the node of the canary already has, before any other node gets it', async () => {
   const result = await run(`${withAgent}\napproved: shown\ndo: [${byHand}]\n${allPatched}`);
   assert.deepEqual(listTrials(result), ['vm 102 (db) tries pve-qemu-kvm 10.2.1-1']);

@@ -31,7 +31,8 @@ import { maintainNodeManually } from './manual-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
-import { addGuestRuntimeAdvice, learnFromCanaryPause } from '../steps/canary.ts';
+import { learnFromCanaryPause } from '../steps/canary-pauses.ts';
+import { addGuestRuntimeAdvice, blameStoppedStorageProviders } from '../steps/guest-failure-causes.ts';
 import { learnFromPause } from '../steps/kernel-records.ts';
 
 /**
@@ -108,7 +109,8 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
 async function learnFromError(error: unknown, node: string, context: RunContext): Promise<unknown> {
   if (!(error instanceof PauseError)) return error;
   if (error.code === 'canary.failed') return learnFromCanaryPause(error, node, context);
-  return addGuestRuntimeAdvice(await learnFromPause(error, node, context), node, context);
+  const explained = await blameStoppedStorageProviders(error, node, context);
+  return explained ?? addGuestRuntimeAdvice(await learnFromPause(error, node, context), node, context);
 }
 
 /** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */

@@ -1,6 +1,8 @@
 /** Builds the pauses of a canary that has failed or could not be tried, and records what a restart has shown. */
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
+import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
 import { isSameVersion } from '../../../gates/canary-results.ts';
@@ -8,6 +10,7 @@ import type { CanaryStep, PackageVersion } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { isUptimeWithin } from '../../../model/time/age.ts';
 import { changeUpdateTrials } from '../discovery/update-trials.ts';
 
 function getAcceptanceId({ node, canary }: CanaryStep): string {
@@ -56,6 +59,8 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
     [...context.state().steps.values()].find((one) => one.step.kind === 'canary' && one.step.node === node && one.status !== 'done') ?? {};
   if (pause.code !== 'canary.failed' || step?.kind !== 'canary') return pause;
   const { headline, evidence, advice } = pause.reason;
+  if (await hasNodeBootedDuringTrial(step, context))
+    return createNotTriedPause(step, { evidence: `${evidence}; ${node} has booted meanwhile`, remedy: 'repair it', isDown: true });
   // The node may lack a planned version, because it was rejected right before the upgrade or has been downgraded since.
   const installed = await tryQuery(getHostShell(context, node), installedPackagesQuery);
   const suspects = step.updates.filter(({ name, version }) => !installed.known || installed.value[name] === version);
@@ -71,6 +76,18 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
     // Only this step decides about the canary, so the recovery gate must not pause for it a second time.
     guestsDown: [step.canary.vmid],
   });
+}
+
+/** A node that crashes takes its canary along. Each resume begins the trial again. */
+async function hasNodeBootedDuringTrial({ id, node }: CanaryStep, context: RunContext): Promise<boolean> {
+  const { steps, pauses } = context.state();
+  const state = steps.get(id);
+  const uptime = await tryQuery(getHostShell(context, node), nodeUptimeQuery);
+  if (state?.status !== 'in-flight' || !uptime.known) return false;
+  const resumedAtMs = pauses.flatMap(({ endedAtMs }) => endedAtMs ?? []);
+  return [state.startedAtMs, ...resumedAtMs.slice(-1)].every((sinceMs) =>
+    isUptimeWithin(readTimeline(context), uptime.value.programsS, sinceMs),
+  );
 }
 
 /** @param failure - It is `undefined` if the canary has passed. */

@@ -11,16 +11,13 @@ import { waitForRecovery } from '../../../engine/safety/recovery-gate.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { listConfiguredProbes } from '../../../engine/safety/health-probes.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
 import { isSameVersion, listUpdates } from '../../../gates/canary-results.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { guestToMachineIdentity, providesQuorumVote } from '../../../gates/dependencies.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import { formatUnlockCommand, getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
-import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
 import { buildNodeStepId, type CanaryStep } from '../../../model/plan/step.ts';
-import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineBaseline } from '../../../model/run/health.ts';
 import { isUptimeWithin } from '../../../model/time/age.ts';
 import { removeSystemdJob } from '../../debian/systemd-job.ts';
@@ -30,8 +27,6 @@ import type { PowerGoal } from '../guest-decisions/power.ts';
 import { readGuestUptimeS } from '../migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../migration/round.ts';
 import { createFailurePause, createNotTriedPause, isCanaryAccepted, recordCanaryResult, repairAdvice } from './canary-pauses.ts';
-
-export { learnFromCanaryPause } from './canary-pauses.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
@@ -73,25 +68,6 @@ export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> =
       ? createFailurePause(step, 'does not work after its restart', evidence)
       : createNotTriedPause(step, { evidence, remedy: advice ?? 'fix the cause' }),
 };
-
-/** Any guest that does not come back on an upgraded node casts suspicion on the packages that start it. */
-export function addGuestRuntimeAdvice(pause: PauseError, node: string, context: RunContext): PauseError {
-  const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'));
-  if (!['guest.lost', 'guest.unresponsive'].includes(pause.code) || upgrade?.status !== 'done' || upgrade.step.kind !== 'upgrade')
-    return pause;
-  const { guestsDown = [], evidence, advice } = pause.reason;
-  const { set } = upgrade.step;
-  const kinds = new Set(
-    valueOrDefault(context.getClusterState().guests, []).flatMap(({ vmid, kind }) => (guestsDown.includes(vmid) ? [kind] : [])),
-  );
-  const updates = listUpdates(set).filter(({ name }) => [...kinds].some((kind) => isGuestRuntimePackage(name, kind)));
-  if (updates.length === 0) return pause;
-  return new PauseError(pause.code, {
-    ...pause.reason,
-    evidence: `${evidence}; suspect packages: ${formatPackageVersions(updates)}`,
-    advice: `${advice}; ${formatPackageRollbackAdvice(node, updates)}`,
-  });
-}
 
 function findGuest({ canary }: CanaryStep, context: RunContext): GuestFacts | undefined {
   return unwrapQueryResultOrThrow(context.getClusterState().guests).find(({ vmid }) => vmid === canary.vmid);
@@ -163,11 +139,9 @@ async function verifyRestart(step: CanaryStep, context: RunContext): Promise<Ste
     if (result.yes) return result;
     // The goal's timeout code is meant for a guest that is being patched. It is set while the guest has not begun to boot.
     const { timeoutCode, ...pending } = result;
-    if ('again' in pending || timeoutCode === undefined) return pending;
-    // `qm reboot` succeeds once the guest has stopped, so a start that fails afterwards shows only in the guest's state.
-    return isStopped
-      ? { ...pending, evidence: 'it has not started again', advice: repairAdvice }
-      : { ...pending, advice: formatShutdownAdvice(step) };
+    if (timeoutCode === undefined) return pending;
+    // `qm reboot` succeeds once the guest has stopped, so a start that fails or a crash shows only in the guest's state.
+    return isStopped ? { ...pending, evidence: 'it is stopped', advice: repairAdvice } : { ...pending, advice: formatShutdownAdvice(step) };
   } catch (error) {
     if (!(error instanceof RefusedCommandError)) throw error;
     return { yes: false, again: true, evidence: error.message, afterMs: refusedRetryDelayMs };
