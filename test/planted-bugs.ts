@@ -18,6 +18,7 @@ import { PauseError } from '../src/model/run/pause.ts';
 import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
 import { plantedPromiseBugs } from './planted-promise-bugs.ts';
 import { plantedReportBugs } from './planted-report-bugs.ts';
+import { plantedCanaryBugs } from './planted-canary-bugs.ts';
 import { plantedSelectorBugs } from './planted-selector-bugs.ts';
 import { plantedUpdateBugs } from './planted-update-bugs.ts';
 
@@ -98,6 +99,7 @@ function hideOlderRelease(real: Ports): Ports {
 export const plantedBugs: readonly PlantedBug[] = [
   ...plantedPromiseBugs,
   ...plantedUpdateBugs,
+  ...plantedCanaryBugs,
   ...plantedReportBugs,
   ...plantedSelectorBugs,
   {

@@ -19,6 +19,7 @@ import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/sw
 import type { NodeSpec, WorldSpec } from '../sim/world/spec.ts';
 import { scenarioActionSchema } from '../sim/scenario/action-schema.ts';
 import { drawBadKernel, drawCanaries } from './seed-bad-updates.ts';
+import { drawCanaryBackups, drawUpgradedCanaryNode } from './seed-canaries.ts';
 import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
 
@@ -66,7 +67,7 @@ interface GeneratedScenario {
 }
 
 function generateScenario(seed: number): GeneratedScenario {
-  const drawn = drawCanaries(seed, generateSeedWorld(seed));
+  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
   const { world: uniformWorld, hooks } = drawHooks(seed, drawn.world, ownNode);
@@ -76,6 +77,7 @@ function generateScenario(seed: number): GeneratedScenario {
     drain,
     work = [
       ...(start.trigger === undefined ? drawWindowOverride(seed, config) : []),
+      ...drawCanaryBackups(seed, uniformWorld, config),
       ...drawBadKernel(seed, uniformWorld),
       ...drawBrokenReturn(seed, uniformWorld),
     ],

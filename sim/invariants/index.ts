@@ -6,6 +6,7 @@ import { checkAdmittedBeforeChanges } from './admission.ts';
 import { checkRestartDamageReported } from './restart-damage.ts';
 import { checkRestartedGuestsRespond } from './restarted-guests.ts';
 import { checkCephDaemonsRestartedOnce, checkCephDaemonsStoppedSafely, checkNoOsdLeftStopped, checkOutdatedCephReported } from './ceph.ts';
+import { checkOnlyTriedUpdatesBlamed } from './canaries.ts';
 import { checkDeadlinesMet } from './deadlines.ts';
 import { checkCertificatesIntact } from './certificates.ts';
 import { checkGuestDowntime } from './downtime.ts';
@@ -106,6 +107,7 @@ export const invariants: readonly Invariant[] = [
   { number: 50, name: 'a new kernel waits for the timer and for the lead node', findViolation: checkKernelWaitsKept },
   { number: 52, name: 'damage from a restart is never reported as success', findViolation: checkRestartDamageReported },
   { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },
+  { number: 65, name: 'a canary blames no update that it has not tried', findViolation: checkOnlyTriedUpdatesBlamed },
 ];
 
 /** Returns one line for each invariant that was broken. */

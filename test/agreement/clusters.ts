@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from '../cli/simulated-program.ts';
 import { drawCanaries } from '../seed-bad-updates.ts';
+import { drawUpgradedCanaryNode } from '../seed-canaries.ts';
 import { generateSeedWorld } from '../seed-world.ts';
 
 export interface TestCluster {
@@ -15,7 +16,7 @@ export interface TestCluster {
 
 /** Returns the world and the settings of a seed, without its faults. */
 export function generateRandomCluster(seed: number): TestCluster {
-  const { world, ownNode, config } = drawCanaries(seed, generateSeedWorld(seed));
+  const { world, ownNode, config } = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
   return { name: `seed ${seed}`, world, ownNode, config: stringify(config, { lineWidth: 0, aliasDuplicateObjects: false }) };
 }
 
