@@ -18,8 +18,10 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot-request.ts',
     'src/stages/os-patching/steps/restart.ts',
     'src/stages/pve/steps/reboot-guard.ts',
+    'src/stages/pve/steps/canary.ts',
   ],
   extraTests: {
+    'stages/pve/steps/canary': ['test/stages/pve/canary-trials.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
