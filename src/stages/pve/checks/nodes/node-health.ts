@@ -8,7 +8,8 @@ import { checkFailedKernels } from './failed-kernels.ts';
 
 export const checkWatchedNodes: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
-  const watched = scope.when === 'start' ? listWatchedNodes(cluster, config, scope.run) : [];
+  // A rollback already does what the warning would advise.
+  const watched = scope.when === 'start' && config.rollback === undefined ? listWatchedNodes(cluster, config, scope.run) : [];
   return watched.flatMap(({ record, verdict }): readonly FindingWithoutCheckName[] => {
     const { node, kernel } = record;
     const isOffline = !getNodeOrThrow(cluster, node).online && !isNodeExcluded(config, node);
