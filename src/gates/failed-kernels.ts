@@ -3,10 +3,12 @@
  * it or leaves it again, or by the verdict on the node's health.
  */
 import type { Config } from '../config/schema.ts';
+import { findNewestProxmoxKernel } from '../model/cluster/kernel-waits.ts';
 import type { NodeProblem } from '../model/cluster/node-health.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { KernelFailure, KernelRecord } from '../model/cluster/update-trials.ts';
 import { compareVersions } from '../model/packages/version.ts';
+import { buildKernelRollbackRequest, formatRollbackCommand } from '../model/run/rollback.ts';
 import type { WatchedNode } from './watched-nodes.ts';
 
 export interface SuspectKernel extends KernelFailure, Pick<KernelRecord, 'node' | 'kernel' | 'companions'> {
@@ -93,6 +95,13 @@ export function formatSuspectPackages(suspect: Pick<SuspectKernel, 'kernel' | 'c
   return `suspect: ${listSuspectPackages(suspect).join(', ')}`;
 }
 
-export function formatKernelRollbackAdvice({ node }: Pick<SuspectKernel, 'node'>): string {
-  return `to keep that kernel off all nodes: proxroll rollback ${node}`;
+/** @param nodes With these, the command names the kernel if the node has a later one, which a plain rollback could take for the bad one. */
+export function formatKernelRollbackAdvice(
+  { node, kernel }: Pick<SuspectKernel, 'node'> & Partial<Pick<SuspectKernel, 'kernel'>>,
+  nodes: KernelSituation['nodes'] = [],
+): string {
+  const host = nodes.find(({ name }) => name === node)?.host;
+  const installed = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.installed : [];
+  const isSuperseded = kernel !== undefined && compareVersions(findNewestProxmoxKernel(installed) ?? kernel, kernel) > 0;
+  return `to keep that kernel off all nodes: ${formatRollbackCommand(isSuperseded ? buildKernelRollbackRequest(node, kernel) : { node })}`;
 }

@@ -118,3 +118,12 @@ test('names the suspect packages, the way back and the key', () => {
   assert.equal(formatKernelRollbackAdvice(record), 'to keep that kernel off all nodes: proxroll rollback pve3');
   assert.deepEqual(getSuspectKernelKey(record), { kind: 'failed-kernel', names: ['6.17.4-2-pve'] });
 });
+
+test('names the kernel in its advice only if the node has a later one', () => {
+  const advise = (...installed: readonly string[]) => {
+    const kernel = knownValue({ running: current, expected: current, pinned: false, installed });
+    return formatKernelRollbackAdvice(record, [node('pve3', { facts: { kernel } })]);
+  };
+  assert.equal(advise(current, old, '6.18.1+deb13-amd64'), 'to keep that kernel off all nodes: proxroll rollback pve3');
+  assert.equal(advise(newer, current), 'to keep that kernel off all nodes: proxroll rollback pve3 --package proxmox-kernel-6.17.4-2-pve');
+});

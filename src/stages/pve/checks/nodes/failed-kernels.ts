@@ -54,7 +54,7 @@ export function checkFailedKernels(context: PreflightContext): readonly FindingW
         subject: node,
         headline: `kernel ${kernel} ${verb} failed on ${node}, and ${formatList(affected.map((other) => other.node))} would boot it`,
         evidence: `${node}: ${detail}; ${formatSuspectPackages(suspect)}`,
-        advice: `${repair}${formatKernelRollbackAdvice(suspect)}`,
+        advice: `${repair}${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
         key: getSuspectKernelKey(suspect),
       },
     ];

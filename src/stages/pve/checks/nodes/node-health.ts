@@ -25,7 +25,7 @@ export const checkWatchedNodes: PreflightCheck = (context) => {
         subject: node,
         headline: isWorse ? `${node} got worse on kernel ${kernel}` : `${node} may have got worse on kernel ${kernel}`,
         evidence: [...differences.map(({ headline }) => headline), formatSuspectPackages(record)].join('; '),
-        advice: `find out whether the kernel is the cause; ${formatKernelRollbackAdvice(record)}`,
+        advice: `find out whether the kernel is the cause; ${formatKernelRollbackAdvice(record, cluster.nodes)}`,
       },
     ];
   });
