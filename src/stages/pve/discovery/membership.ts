@@ -11,7 +11,7 @@ import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../.
 import type { ClusterMembership, QuorumFacts } from '../../../model/cluster/cluster-state.ts';
 import type { Host } from '../../../ports/shell.ts';
 import type { GuestAndHaState } from './observe-guests.ts';
-import { tryQueries } from './try-read.ts';
+import { tryQueries, tryRead } from './try-read.ts';
 
 export const noVotes: CorosyncConfiguredVotes = { nodes: [], device: false };
 
@@ -77,11 +77,13 @@ export async function markDepartedMembers(
   local: HostShell,
 ): Promise<ClusterMemberList> {
   if (members.kind === 'lone' || members.nodes.every(({ online }, index) => !online || hosts[index]?.answered === true)) return members;
-  const latest = await readClusterMembers(local);
-  if (latest.kind === 'lone') return members;
-  const isOnline = (name: string): boolean => latest.nodes.some((node) => node.name === name && node.online);
-  const nodes = members.nodes.map((node) => ({ ...node, online: node.online && isOnline(node.name) }));
-  return { ...members, quorate: members.quorate && latest.quorate, nodes };
+  const read = await tryRead(() => readClusterMembers(local));
+  const latest = read.known && read.value.kind === 'cluster' ? read.value : undefined;
+  // Without a new list, only the nodes that answered are known to be there.
+  const isOnline = (name: string, index: number): boolean =>
+    latest?.nodes.some((node) => node.name === name && node.online) ?? hosts[index]?.answered === true;
+  const nodes = members.nodes.map((node, index) => ({ ...node, online: node.online && isOnline(node.name, index) }));
+  return { ...members, quorate: members.quorate && latest?.quorate !== false, nodes };
 }
 
 export function buildNodeFacts(
