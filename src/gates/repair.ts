@@ -2,7 +2,7 @@
  * Decides what a rollback may do to a node that an update has damaged. An update needs a healthy node. A repair only needs that rebooting
  * the node makes nothing worse, so whatever the node has already lost does not count against it.
  */
-import { listRunningCephDaemons, type CephDaemon, type PresentCephFacts } from '../model/cluster/ceph.ts';
+import { listRunningCephDaemons, type CephDaemon, type CephFacts, type PresentCephFacts } from '../model/cluster/ceph.ts';
 import { uncleanPgCodes } from '../model/cluster/ceph-health-codes.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { NodeFacts, ZfsPoolFacts } from '../model/cluster/node.ts';
@@ -40,6 +40,16 @@ export function assessRepair(cluster: ClusterState, name: string): RepairAssessm
 /** Returns whether a rollback reboots this node without draining it, because it is outside the cluster. */
 export function isRepairedOutsideCluster(cluster: ClusterState, name: string, rollback: Rollback | undefined): boolean {
   return rollback?.kind === 'kernel' && rollback.node === name && isOutsideCluster(cluster, name);
+}
+
+/**
+ * Returns whether the node's OSDs are back while those of another node are down. Ceph cannot become clean before that node is repaired too,
+ * so a rollback must not wait for it.
+ */
+export function lacksOnlyOsdsOfOtherNodes(ceph: CephFacts, node: string): boolean {
+  if (ceph.kind === 'absent') return false;
+  const hasLostOsds = (host: string): boolean => listLostCephDaemons(ceph, host).some(({ type }) => type === 'osd');
+  return !hasLostOsds(node) && Object.keys(ceph.osdsByHost).some(hasLostOsds);
 }
 
 function isOutsideCluster({ membership, nodes, ownNode }: ClusterState, name: string): boolean {

@@ -10,6 +10,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
+import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { GuestOperation, RunEvent } from '../../../model/run/event.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
@@ -57,7 +58,8 @@ export function decideOperationResult(move: GuestMove, situation: Situation): Gu
   if (unlock !== undefined) return unlock;
   const result = classifyResult(move, node, current, failure, situation);
   if (result === undefined) return handleGuestDown(move, node, current, failure, situation);
-  if (result.kind === 'stayed' && move.how === 'start' && failure.refusal === 'no-quorum') return startWhenQuorate(move, situation);
+  const lacksQuorum = result.kind === 'stayed' && move.how === 'start' && failure.refusal === 'no-quorum';
+  if (lacksQuorum && !hasFailedToRejoin(node, situation.run)) return startWhenQuorate(move, situation);
   return recordResult(move, result, operation, situation);
 }
 
@@ -200,6 +202,11 @@ function handleGuestDown(
 
 function saveLog(move: GuestMove, log: string | undefined): readonly GuestAction[] {
   return log === undefined ? [] : [{ kind: 'save-log', move, log }];
+}
+
+/** The run has already waited for such a node. Waiting for its quorum again would delay the rollback that the pause offers by hours. */
+function hasFailedToRejoin(node: string, { phase, paused }: RunState): boolean {
+  return phase === 'paused' && paused?.code === 'rejoin.deadline' && paused.step === buildNodeStepId(node, 'rejoin');
 }
 
 /** Guests cannot start without quorum, and a guest that the run has stopped must not stay down because of a short network outage. */

@@ -3,6 +3,7 @@
  * the upgrade only if one of its packages would cut their network.
  */
 import type { Config } from '../../../config/schema.ts';
+import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -33,7 +34,9 @@ export function listGuestsToShutDown(node: string, cluster: ClusterState, config
   // Guests may start at any time shortly after a boot, even once pve-guests has finished, because the HA manager starts its guests later.
   const mayAutostart =
     uptimeS.known && services.known && (uptimeS.value < guestAutostartTimeoutS || isAutostartingGuests(uptimeS.value, services.value));
-  const guests = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node && !guest.template) : [];
+  // A node outside the cluster starts no guest, and a rollback stops none there.
+  const known = isRepairedOutsideCluster(cluster, node, config.rollback) ? [] : valueOrDefault(cluster.guests, []);
+  const guests = known.filter((guest) => guest.node === node && !guest.template);
   return [
     ...guests.filter(
       (guest) =>

@@ -4,6 +4,7 @@ import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
 import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
 import type { CephDaemon, CephFacts } from '../../../model/cluster/ceph.ts';
+import { lacksOnlyOsdsOfOtherNodes } from '../../../gates/repair.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';
@@ -27,9 +28,14 @@ export async function readCephOnceSettled(awaitsPlacementGroups: boolean, contex
   if (!status.known) return { problems: [status.why], isRecovering: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
   const hasDownOsds = status.value.osdsUp < status.value.osds;
-  if (unsettled !== undefined)
-    return { problems: [unsettled], isRecovering: findUncleanPlacementGroups(status.value)?.passes === true, hasDownOsds };
-  return { problems: [], isRecovering: false, hasDownOsds, facts: await readCephFacts(getLocalShell(context), status.value) };
+  const { rollback } = context.runtime.config;
+  const isRecovering = unsettled !== undefined && findUncleanPlacementGroups(status.value)?.passes === true;
+  const pending = unsettled === undefined ? undefined : { problems: [unsettled], isRecovering, hasDownOsds };
+  if (pending !== undefined && (rollback === undefined || isRecovering || !hasDownOsds)) return pending;
+  const facts = await readCephFacts(getLocalShell(context), status.value);
+  if (pending !== undefined && !(facts.known && rollback !== undefined && lacksOnlyOsdsOfOtherNodes(facts.value, rollback.node)))
+    return pending;
+  return { problems: [], isRecovering: false, hasDownOsds, facts };
 }
 
 /** Checks that the given Ceph daemons are back in service. */

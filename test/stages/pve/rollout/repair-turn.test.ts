@@ -32,11 +32,11 @@ test('does not stop running OSDs while an OSD of another node is down', async ()
   );
 });
 
-test('reboots a node whose OSDs are all down, although an OSD of another node is down too', async () => {
+test('reboots a node whose OSDs are all down, and does not wait for an OSD of another node that stays down', async () => {
   const { events } = await runInlineScenario(`intent: The rollback must reboot
 world: three-nodes
 ${withCeph}
-do: [${breakOsds(2, 3, 4)}, ${rollback}, ${[2, 3, 4].map((id) => `{ when: pve2 goes down, ceph: is-repaired, daemon: osd.${id} }`).join(', ')}]
+do: [${breakOsds(2, 3, 4)}, ${rollback}, ${[2, 3].map((id) => `{ when: pve2 goes down, ceph: is-repaired, daemon: osd.${id} }`).join(', ')}]
 expect: { run: finished, nodes: { pve2: { reboots: 1, kernel: 6.14.11-4-pve } } }`);
   assert.ok(events.every(({ type }) => type !== 'run.paused'));
 });
