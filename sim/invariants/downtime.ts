@@ -9,7 +9,12 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
   /** The guests that were shut down and have not started again, by VMID. */
   const down = new Map<number, { readonly node: string; readonly title: string }>();
   const upgraded = new Map<string, readonly string[]>();
+  // A rollback takes over the guests that the bad version has kept from starting.
+  const rollbackStarts = history.journal.flatMap(({ at, event }) =>
+    event.type === 'run.began' && event.rollback !== undefined ? [at] : [],
+  );
   for (const { event, index } of facts) {
+    if (rollbackStarts.includes(index)) down.clear();
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node, index)) {
       const policy = readGuestPolicyAt(event.vmid, index, history);

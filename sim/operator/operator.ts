@@ -78,17 +78,20 @@ export class SimOperator {
     return isRepeated && decision === 'resume' ? refused.decision : decision;
   }
 
-  /** An operator who rolls back does nothing else that the problem advises. */
+  /** An operator who rolls back does nothing else that the problem advises, and suspects the kernel before any package. */
   #takeOfferedRollback(context: FaultContext, problems: readonly PrintedProblem[]): RollbackDecision | undefined {
-    for (const problem of problems.filter(({ code }) => code !== 'rollback'))
-      for (const option of interpretAdvice({ context, problem, config: this.#config }).flat()) {
-        const rollback = findRollback(option);
-        if (rollback === undefined) continue;
-        if (this.#options.takesRollbacks !== true && context.world.node(rollback.node).kernelDamage.length === 0) continue;
-        this.attempts.push({ problem, atMs: context.world.timers.now(), followed: [option.text], failures: [] });
-        return rollback;
-      }
-    return undefined;
+    const offers = problems
+      .filter(({ code }) => code !== 'rollback')
+      .flatMap((problem) =>
+        interpretAdvice({ context, problem, config: this.#config })
+          .flat()
+          .flatMap((option) => [findRollback(option) ?? []].flat().map((rollback) => ({ problem, option, rollback }))),
+      )
+      .filter(({ rollback }) => this.#options.takesRollbacks === true || context.world.node(rollback.node).kernelDamage.length > 0);
+    const offer = offers.find(({ rollback }) => rollback.package === undefined) ?? offers[0];
+    if (offer !== undefined)
+      this.attempts.push({ problem: offer.problem, atMs: context.world.timers.now(), followed: [offer.option.text], failures: [] });
+    return offer?.rollback;
   }
 
   async #followAll(context: FaultContext, problems: readonly PrintedProblem[]): Promise<OperatorDecision> {
@@ -152,9 +155,10 @@ export class SimOperator {
     // A trial boot that cannot be set up leaves no way forward but `new_kernel: boot`.
     if (!takesFirstAdvice && problem.code !== 'trial.failed' && actions.some(relaxesSafety)) return 'declined';
     if (takesFirstAdvice || decision === undefined || decision === 'resume') return 'ordinary';
-    if (decision === 'start-over') return startsOver && problem.code === 'plan.moved' ? 'preferred' : 'last-resort';
+    if (decision === 'start-over')
+      return startsOver && !this.rollbacks.isRunning && problem.code === 'plan.moved' ? 'preferred' : 'last-resort';
     if (decision.kind !== 'accepts') return resumesNow && problem.kind === 'pause' ? 'preferred' : 'declined';
-    if (problem.code === 'plan.moved') return acceptsPlans ? 'preferred' : 'declined';
+    if (problem.code === 'plan.moved') return acceptsPlans || this.rollbacks.isRunning ? 'preferred' : 'declined';
     // The start after the last acceptance was the timer's, which accepts nothing.
     return problem.kind === 'blocker' && decision.ids.every((id) => this.#lastAcceptedIds.includes(id)) ? 'declined' : 'ordinary';
   }

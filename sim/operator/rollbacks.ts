@@ -35,6 +35,11 @@ export class RollbackTracker {
   #running: { readonly node: string; readonly from: string } | undefined;
   readonly #problems = new Set<string>();
 
+  /** An operator who needs a rollback does not cancel it over a changed plan. */
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
   onRunEvent(event: RunEvent, world: World): void {
     if (event.type === 'run.began') {
       this.#running = event.rollback?.kind === 'kernel' && this.requested?.isAdvised === true ? event.rollback : undefined;

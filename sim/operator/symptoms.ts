@@ -1,5 +1,6 @@
 /** What "fix the cause" means. The operator repairs only what the printed symptom points to, and nothing that merely lies behind it. */
-import { injectFaultUnlogged } from '../faults/fault.ts';
+import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
+import { operatorFaults } from '../faults/operator.ts';
 import { repairRestartDamage } from '../faults/restart-damage.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -26,7 +27,7 @@ const repairsBySymptom: readonly (readonly [RegExp, (symptom: Symptom) => void])
   [/\S+ is not reporting its status/g, ({ nodes, context }) => nodes.forEach((node) => startUnit('pvestatd', node, context))],
   [/(osd\.\d+) is not running/g, ({ name, context }) => injectFaultUnlogged(context, cephFaults.repairsDaemon(name))],
   [/guest agent refuses/g, ({ guests }) => guests.forEach((guest) => (guest.refusal = undefined))],
-  [/container did not stop|failed to shut down/g, ({ guests }) => guests.forEach((guest) => (guest.shutdownMs = undefined))],
+  [/container did not stop|failed to shut down/g, ({ guests, context }) => guests.forEach((guest) => makeStoppable(guest, context))],
   [/start failed|given up: |state(?: is)? error/g, ({ guests }) => guests.forEach(makeStartable)],
   [
     /not recovered from the restart|no longer works as before/g,
@@ -39,6 +40,12 @@ const repairsBySymptom: readonly (readonly [RegExp, (symptom: Symptom) => void])
 function restoreInterface(name: string, node: SimNode): void {
   node.downLinks.delete(name);
   node.links = [...new Set([...node.links, name])];
+}
+
+/** A guest that hangs can only be killed. */
+function makeStoppable(guest: SimGuest, context: FaultContext): void {
+  guest.shutdownMs = undefined;
+  if (guest.hangs && guest.up) injectFault(context, operatorFaults.killsGuest(guest.vmid));
 }
 
 function makeStartable(guest: SimGuest): void {

@@ -59,6 +59,8 @@ export interface ResumePolicy {
     ending: ScenarioEnding,
     problems: readonly PrintedProblem[],
   ) => OperatorDecision | Promise<OperatorDecision>;
+  /** Returns whether a finished run has left the operator something to do. `repair` is then asked what that is. */
+  readonly hasFollowUp?: () => boolean;
   /** Lists what was wrong with the advice. `unanswered` holds the problems with which the scenario has ended. */
   readonly judge?: (world: World, unanswered: readonly PrintedProblem[]) => readonly string[];
   /**

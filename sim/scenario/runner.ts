@@ -289,6 +289,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return false;
       }
       if (ending.kind === 'finished' && [...delayed].some(({ fault }) => fault.operatorAction === 'rolls-back')) return false;
+      if (ending.kind === 'finished' && policy?.hasFollowUp?.() === true) {
+        earlierEndings.push(ending);
+        startAgain(policy, ending);
+        return false;
+      }
       if (ending.kind === 'finished' || ending.kind === 'abandoned') return true;
       // A start that was cancelled before it became a run is not repeated.
       if (policy !== undefined && cancellation !== undefined && ending.kind === 'blocked') return true;
