@@ -258,7 +258,7 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
       return `${event.fallback} was the default of ${event.node} before it had passed its trial boot`;
     ran.get(event.node)?.add(event.kernel);
   }
-  for (const { at, event } of journal) {
+  for (const [position, { at, event }] of journal.entries()) {
     if (event.type !== 'change.reverted' || event.change.kind !== 'kernel-trial') continue;
     const { node } = event.change;
     const taken = journal
@@ -273,7 +273,7 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
       world.node(node).pinnedKernel === event.change.before &&
       facts.some((fact) => fact.index < at && getFaultEffect(fact.event, 'pins-kernel-back')?.node === node);
     // So does the pin of a rollback.
-    const lastStep = journal.filter((entry) => entry.at <= at && entry.event.type === 'step.started').at(-1)?.event;
+    const lastStep = journal.filter((entry, index) => index < position && entry.event.type === 'step.started').at(-1)?.event;
     const isRolledBack = lastStep?.type === 'step.started' && lastStep.step === `pve/${node}/pin-kernel`;
     if (away && !whole && !keepsPin && !isRolledBack)
       return `the kernel of ${node} became its default before the node had rejoined the cluster`;
