@@ -66,10 +66,10 @@ const oddsByOccasion: Readonly<Record<Occasion, Readonly<Record<string, FaultOdd
     'version rejected': { share: 0.2, chance: 0.6 },
   },
   handover: {
-    cancel: { share: 0.2, chance: 0.8 },
-    pause: { share: 0.3, chance: 0.5 },
-    kill: { share: 0.3, chance: 0.5 },
-    'power cycle': { share: 0.2, chance: 0.5 },
+    cancel: { share: 0.25, chance: 0.9 },
+    pause: { share: 0.3, chance: 0.7 },
+    kill: { share: 0.3, chance: 0.7 },
+    'power cycle': { share: 0.2, chance: 0.7 },
   },
 };
 /** A scenario file may name any kind for any occasion. */

@@ -14,6 +14,7 @@ import { restoreKernelDamage } from '../faults/regression.ts';
 import { listServedStorageIds, restartsWithout } from '../faults/restart-damage.ts';
 import type { SeededRandom, RandomStream } from '../runtime/random.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../runtime/shell.ts';
+import { rollbackHabits, type RollbackHabitName } from './rollback-habit.ts';
 import { drawEventFaults, eventFaultsSchema, formatEventFaults, type EventFaults } from './event-faults.ts';
 import { allFaultKinds, basicFaultKinds, independentFaultKinds, injectRandomFault, pickDurationMs } from './fault-draws.ts';
 import { snapshotLocks } from '../guests/guest.ts';
@@ -35,7 +36,7 @@ export interface FaultSwarm extends OperatorHabits {
   /** If true, the operator leaves a run that waits for the next window to the timer. */
   readonly timer?: boolean;
   /** The operator pauses the run once the first node is patched, and takes its kernel or one of its packages back. */
-  readonly rollsBack?: 'kernel' | 'package';
+  readonly rollsBack?: RollbackHabitName;
 }
 
 /** An absence ends on the same day or a week later. */
@@ -67,6 +68,7 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
     ...(random.stream('swarm acceptance').chance(edits === undefined ? 0.15 : 0.6) ? { acceptsPlans: true } : {}),
     ...(random.stream('swarm resumes now').chance(0.1) ? { resumesNow: true } : {}),
     ...(random.stream('swarm takes rollbacks').chance(0.3) ? { takesRollbacks: true } : {}),
+    ...(random.stream('swarm late rollback').chance(0.2) ? { rollsBack: 'kernel-in-next-turn' as const } : {}),
     ...(regret.chance(0.1) ? { rollsBack: regret.pick(['kernel', 'kernel', 'package'] as const) } : {}),
     ...omitUndefined({ edits }),
   };
@@ -101,7 +103,7 @@ export const faultSwarmSchema = z
     'resumes-now': z.boolean().optional(),
     'takes-rollbacks': z.boolean().optional(),
     edits: z.enum(pauseEdits).optional(),
-    'rolls-back': z.enum(['kernel', 'package']).optional(),
+    'rolls-back': z.enum(rollbackHabits).optional(),
   })
   .transform((fields): FaultSwarm => ({
     kinds: fields.kinds,
