@@ -16,6 +16,7 @@ import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 import type { HttpRequest } from '../src/ports/http.ts';
 import { PauseError } from '../src/model/run/pause.ts';
 import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
+import { plantedReturnBugs } from './planted-return-bugs.ts';
 import { plantedPromiseBugs } from './planted-promise-bugs.ts';
 import { plantedReportBugs } from './planted-report-bugs.ts';
 import { plantedCanaryBugs } from './planted-canary-bugs.ts';
@@ -98,6 +99,7 @@ function hideOlderRelease(real: Ports): Ports {
 
 export const plantedBugs: readonly PlantedBug[] = [
   ...plantedPromiseBugs,
+  ...plantedReturnBugs,
   ...plantedUpdateBugs,
   ...plantedCanaryBugs,
   ...plantedReportBugs,

@@ -43,7 +43,11 @@ export const guestFaults = {
   }),
   startsAgain: (vmid: number): Fault => ({
     title: `guest ${vmid} can start again`,
-    inject: ({ world }) => (world.guest(vmid).failsToStart = false),
+    inject: ({ world }) => {
+      const guest = world.guest(vmid);
+      guest.failsToStart = false;
+      guest.failsToStartOn = undefined;
+    },
   }),
   /** The HA manager puts the service into the error state, as it does after failed starts. */
   failsInHa: (vmid: number): Fault => ({

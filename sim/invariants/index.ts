@@ -46,6 +46,7 @@ import { checkPoolsNotFilled, checkVotesStayRouted } from './underneath.ts';
 import { checkSnapshotLeftoversReported } from './snapshots.ts';
 import { checkNoFailedKernelBooted, checkNoRejectedVersionInstalled } from './bad-updates.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
+import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
 
 export interface Invariant {
@@ -108,6 +109,7 @@ export const invariants: readonly Invariant[] = [
   { number: 52, name: 'damage from a restart is never reported as success', findViolation: checkRestartDamageReported },
   { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },
   { number: 65, name: 'a canary blames no update that it has not tried', findViolation: checkOnlyTriedUpdatesBlamed },
+  { number: 60, name: 'two guests that cannot return keep the others off their node', findViolation: checkNoGuestSentToBrokenNode },
 ];
 
 /** Returns one line for each invariant that was broken. */

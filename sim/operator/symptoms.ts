@@ -28,7 +28,7 @@ const repairsBySymptom: readonly (readonly [RegExp, (symptom: Symptom) => void])
   [/(osd\.\d+) is not running/g, ({ name, context }) => injectFaultUnlogged(context, cephFaults.repairsDaemon(name))],
   [/guest agent refuses/g, ({ guests }) => guests.forEach((guest) => (guest.refusal = undefined))],
   [/container did not stop|failed to shut down/g, ({ guests, context }) => guests.forEach((guest) => makeStoppable(guest, context))],
-  [/start failed|given up: |state(?: is)? error/g, ({ guests }) => guests.forEach(makeStartable)],
+  [/start failed|remote command failed|given up: |state(?: is)? error/g, ({ guests }) => guests.forEach(makeStartable)],
   [
     /not recovered from the restart|no longer works as before/g,
     (symptom) => symptom.guests.forEach((g) => repairRestartDamage(g, symptom.context.world)),
