@@ -3,7 +3,7 @@ import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
 import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../gates/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { suggestReleasingHold } from '../../../model/cluster/held-nodes.ts';
+import { suggestReleasingHold } from '../placement/held-nodes.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isMethodUsableForRebalancing } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';

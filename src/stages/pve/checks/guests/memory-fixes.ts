@@ -1,7 +1,7 @@
 /** Suggests how to resolve a shortage of memory. A fix is suggested only if the guests would really fit with it. */
 import type { Config } from '../../../../config/schema.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { suggestReleasingHold } from '../../../../model/cluster/held-nodes.ts';
+import { suggestReleasingHold } from '../../placement/held-nodes.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, withVmMemorySetting, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
 import { mapQueryResult, valueOrDefault } from '../../../../model/query-result.ts';

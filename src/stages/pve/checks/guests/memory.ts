@@ -2,7 +2,7 @@
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
 import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
-import { findReleaseHoldHint } from '../../../../model/cluster/held-nodes.ts';
+import { findReleaseHoldHint } from '../../placement/held-nodes.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';

@@ -1,6 +1,6 @@
 /** Announces a new kernel series with what it endangers, and says how long the other nodes still wait for the lead node. */
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { findReleaseHoldHint } from '../../../../model/cluster/held-nodes.ts';
+import { findReleaseHoldHint } from '../../placement/held-nodes.ts';
 import { describeKernelSeriesChange, listPendingKernels, type LeadNodeTrial } from '../../../../model/cluster/kernel-waits.ts';
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';

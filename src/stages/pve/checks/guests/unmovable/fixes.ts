@@ -2,7 +2,7 @@
  * Chooses the advice for guests that cannot migrate. Each fix is a policy, a set of manual changes, or both. It is suggested only if the
  * guests could then be placed on other nodes, and it has no change that they do not need.
  */
-import { suggestReleasingHold } from '../../../../../model/cluster/held-nodes.ts';
+import { suggestReleasingHold } from '../../../placement/held-nodes.ts';
 import { getGuestPolicy, type GuestPolicy } from '../../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../../model/guests/guest.ts';
 import { maxSuggestedFixes, type SuggestedFix } from '../../../../../model/run/finding.ts';

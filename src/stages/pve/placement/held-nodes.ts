@@ -1,8 +1,8 @@
 /** Finds out whether a node's hold is what keeps guests from moving. */
-import { knownValue } from '../query-result.ts';
-import type { ClusterState } from './cluster-state.ts';
-import { formatReleaseHoldHint } from './hold.ts';
-import type { NodeFacts } from './node.ts';
+import { knownValue } from '../../../model/query-result.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatReleaseHoldHint } from '../../../model/cluster/hold.ts';
+import type { NodeFacts } from '../../../model/cluster/node.ts';
 
 /** Returns how to release the node's hold, or `undefined` if it has none. */
 export function findReleaseHoldHint({ name, host }: NodeFacts): string | undefined {
