@@ -15,7 +15,7 @@ for (const [title, fault, code] of [
 world: three-nodes
 due: []
 nodes: { pve2: { pending: [{ name: pve-qemu-kvm, to: 10.2.1-1 }] } }
-config: { guests: { canaries: { 102: db } } }
+config: { deadlines: { drain: 10 }, guests: { canaries: { 102: db } } }
 chance: { kinds: [qdevice], every: 1h }
 do: [{ when: apt upgrade begins on pve2, ${fault} }]
 expect: { run: finished, guests: { 102: { running: true } } }`;
