@@ -57,7 +57,12 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/name to \/etc\/hosts/, ({ nodes, context }) => nodes.map(({ name }) => repair(() => nodeFaults.findsName(name).inject(context)))],
   [/blocks the reboot, and wait/, ({ nodes }) => nodes.map((node) => repair(() => (node.rebootBlocked = false)))],
   [/^check that process on \S+ and wait/, ({ nodes }) => nodes.map(({ apt }) => repair(() => apt.unlock()))],
-  [/^start (?:the OSDs of|each OSD)/, ({ nodes }) => nodes.map((node) => repair(() => (node.osdsDown = false)))],
+  [
+    /^start (?:the OSDs of|each OSD)/,
+    (it) => [...it.nodes.map((node) => repair(() => (node.osdsDown = false))), ...startCrashedDaemons(it)],
+  ],
+  [/check the daemons and Ceph's networks/, startCrashedDaemons],
+  [/^ZFS advises: Replace the device/, (it) => listRepairs(it, it.problem.headline)],
   [/compare their repositories/, (it) => (haveEqualRepositories(it) ? [] : undefined)],
   [/recent replica/, ({ guests, context }) => guests.map((guest) => act(() => replicate(guest, context)))],
   [/^make sure that no task is using/, ({ guests, context }) => (guests.some((guest) => hasRunningTask(guest, context)) ? undefined : [])],
@@ -87,6 +92,12 @@ export function interpretProse(text: string, situation: Situation): AdviceAction
 function repairEachProblem(situation: Situation): AdviceActions {
   const problems = situation.problem.evidence.split('; ').filter((text) => !text.startsWith('suspect'));
   return joinActions(problems.map((text) => listRepairs(situation, text)));
+}
+
+function startCrashedDaemons({ problem, context: { world } }: Situation): readonly AdviceAction[] {
+  const named = problem.evidence.split(/[\s,;]+/);
+  const crashed = world.ceph.daemons.all.filter(({ type, id, state }) => state === 'failed' && named.includes(`${type}.${id}`));
+  return crashed.map((daemon) => repair(() => world.ceph.daemons.start(daemon)));
 }
 
 /** Told to look at the storage itself, the operator also finds the guest that serves or routes it. */

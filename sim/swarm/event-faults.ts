@@ -50,6 +50,8 @@ const oddsByOccasion: Readonly<Record<Occasion, Readonly<Record<string, FaultOdd
     'version rejected': { share: 0.25, chance: 0.15 },
     'manual shutdown': { share: 0.05, chance: 0.05 },
     'manual maintenance': { share: 0.05, chance: 0.05 },
+    'manual reboot': { share: 0.05, chance: 0.05 },
+    'patched node gets worse': { share: 0.2, chance: 0.15 },
     'maintenance ended': { share: 0.1, chance: 0.08 },
   },
   warning: {
