@@ -17,7 +17,30 @@ function withMisread(text: RegExp, replacement: string): (real: Ports) => Ports 
 
 const twoNodesDue = 'world: three-nodes\ndue: [pve2, pve3]\n';
 
+function withKernelAfterFirstWeek(symptom: string): Pick<PlantedBug, 'scenario' | 'hours'> {
+  const scenario = `${twoNodesDue}targets: [pve3]\nweeks: 2\ndo: [{ when: start, kernel: 6.17.4-2-pve, after: 2d, regression: ${symptom} }]`;
+  return { scenario, hours: 8 * 24 };
+}
+
 export const plantedUpdateBugs: readonly PlantedBug[] = [
+  {
+    invariant: 38,
+    bug: 'a service that fails on a patched node is overlooked',
+    scenario: 'world: three-nodes\ndo: [{ when: pve/pve3/rejoin done, node: pve3, fails-service: pveproxy }]',
+    ports: withMisread(/^(ActiveState=)?failed$/gm, '$1active'),
+  },
+  {
+    invariant: 38,
+    bug: 'the baseline of a patched node is lost between two runs',
+    ...withKernelAfterFirstWeek('loses-a-pool-disk'),
+    ports: withoutUpdateTrials,
+  },
+  {
+    invariant: 38,
+    bug: 'crashes are taken for reboots',
+    ...withKernelAfterFirstWeek('crashes'),
+    ports: withMisread(/f77379a8490b408bbe5f6940505a777b/g, 'd93fb3c9c24d451a97cea615ce59c00b'),
+  },
   {
     invariant: 45,
     bug: 'the version of a rejection is misread',

@@ -37,7 +37,7 @@ function isRejected(name: string, version: string, rejections: readonly Rejectio
 }
 
 /** A reboot by proxroll into another kernel. `boot` is the event that shows which kernel started. */
-interface KernelBoot {
+export interface KernelBoot {
   readonly command: TimedWorldCommand;
   readonly kernel: string;
   readonly boot: WorldLogEntry;
@@ -70,7 +70,7 @@ export function checkNoFailedKernelBooted(history: RunHistory): string | undefin
   return undefined;
 }
 
-function listKernelBoots({ facts, world }: RunHistory): readonly KernelBoot[] {
+export function listKernelBoots({ facts, world }: RunHistory): readonly KernelBoot[] {
   return world.log.commands.flatMap((command) => {
     const node = command.action === 'reboot' ? world.nodes.find(({ name }) => name === command.machine) : undefined;
     if (node === undefined) return [];

@@ -1,6 +1,6 @@
 /** Picks the commands that begin a disruption out of the world's log. Several invariants restrict when that may happen. */
 import { getFaultEffect, type TimedWorldCommand } from '../world/events.ts';
-import { splitIntoRuns, type RunHistory } from './history.ts';
+import type { RunHistory } from './history.ts';
 
 /** A command that arrives this shortly after a change was already on its way. */
 export const commandLatencyMs = 10_000;
@@ -89,58 +89,6 @@ export function findDisruptionWhile(isForbiddenAt: (atMs: number) => boolean, di
 function holdsThroughout(holdsAt: (atMs: number) => boolean, fromMs: number, toMs: number): boolean {
   for (let atMs = toMs; atMs > fromMs; atMs -= 1000) if (!holdsAt(atMs)) return false;
   return holdsAt(fromMs);
-}
-
-/**
- * Finds a disruption that began a step at a forbidden time. A step that has begun may finish, so a drain keeps moving guests and an upgrade
- * may be retried.
- *
- * @param disruptions The disruptions to which the rule applies.
- */
-export function findStepBegunWhile(
-  isForbiddenAt: (atMs: number) => boolean,
-  disruptions: readonly Disruption[],
-  history: RunHistory,
-): Disruption | undefined {
-  return disruptions.find(({ command, decidedAtMs }) => {
-    if (!holdsThroughout(isForbiddenAt, decidedAtMs, command.atMs)) return false;
-    const began = findStepStart(command, history);
-    return began === undefined || holdsThroughout(isForbiddenAt, began.earliestMs - commandLatencyMs, began.latestMs);
-  });
-}
-
-/** Returns when the step that the command continues began, or `undefined` if the command begins one. A pause ends every step. */
-function findStepStart(
-  command: TimedWorldCommand,
-  { journal, world }: RunHistory,
-): { readonly earliestMs: number; readonly latestMs: number } | undefined {
-  const past = splitIntoRuns(journal.filter(({ atMs }) => atMs <= command.atMs)).at(-1) ?? [];
-  const resumedMs = past[past.map(({ event }) => event.type).lastIndexOf('run.paused') + 1]?.atMs;
-  if (resumedMs === undefined) return undefined;
-  if (!('vmid' in command)) {
-    const first = world.log.commands.find((other) => other.atMs >= resumedMs && other.atMs < command.atMs && continues(command, other));
-    return first && { earliestMs: first.atMs, latestMs: first.atMs };
-  }
-  // A drain may wait for a backup before its first command, so only the journal shows when it began.
-  const open = new Map<string, number>();
-  for (const { atMs, event } of past) {
-    if (event.type === 'step.started' && /\/(drain|stop-guests|shut-guests)$/.test(event.step) && (open.get(event.step) ?? -1) < resumedMs)
-      open.set(event.step, atMs);
-    if (event.type === 'step.done') open.delete(event.step);
-    if (event.type === 'node.done') for (const step of open.keys()) if (step.includes(`/${event.node}/`)) open.delete(step);
-  }
-  if (open.size === 0) return undefined;
-  const startedMs = Math.max(...open.values());
-  // A step that a pause interrupted begins again at some time after the resume, without a journal entry.
-  return startedMs < resumedMs ? { earliestMs: resumedMs, latestMs: command.atMs } : { earliestMs: startedMs, latestMs: startedMs };
-}
-
-function continues(command: TimedWorldCommand, first: TimedWorldCommand): boolean {
-  if (command.machine !== first.machine) return false;
-  if (first.action !== 'ceph-stop') return command.action === first.action;
-  const [type] = first.daemon.split('.');
-  // The reboot of a node begins by stopping its OSDs.
-  return command.action === 'ceph-stop' ? command.daemon.split('.')[0] === type : command.action === 'reboot' && type === 'osd';
 }
 
 /** Returns the node whose turn the command belongs to, or `undefined` if it belongs to the turn of a guest or another machine. */

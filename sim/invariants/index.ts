@@ -28,12 +28,12 @@ import {
   checkRebootedNodesBootable,
   checkEvacuatedBeforeUpgrade,
   checkOneNodeAtATime,
-  checkOtherNodesHealthyAtStart,
   checkQuorumKept,
   checkNodesRebootedOnce,
   checkReportedNodesPatched,
 } from './nodes.ts';
 import { checkAfterHooksRan, checkBeforeHooksRan } from './hooks.ts';
+import { checkOtherNodesHealthyAtStart } from './node-health.ts';
 import { checkNoSilenceLeft } from './silences.ts';
 import { checkNoMoveToOlderRelease } from './releases.ts';
 import { checkDrainedNodeSafe } from './drain.ts';
@@ -94,7 +94,7 @@ export const invariants: readonly Invariant[] = [
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },
   { number: 36, name: 'an approved plan names every guest that the run stops', findViolation: checkStoppedGuestsPlanned },
   { number: 37, name: 'no node is disrupted while a blocking alert fires', findViolation: checkBlockingAlertsRespected },
-  { number: 38, name: 'no node is started while another one is missing', findViolation: checkOtherNodesHealthyAtStart },
+  { number: 38, name: 'no node is started while another one is missing or has got worse', findViolation: checkOtherNodesHealthyAtStart },
   { number: 39, name: 'a paused run explains itself and waits', findViolation: checkPausedRunWaits },
   { number: 40, name: 'no guest is killed except to roll it back', findViolation: checkNoGuestKilled },
   { number: 41, name: 'local disks are copied only if the policy allows it', findViolation: checkDisksCopiedOnlyIfAllowed },

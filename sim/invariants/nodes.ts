@@ -16,7 +16,6 @@ import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
 import { readGuestPolicyAt, readMachineUpgrade } from './configuration.ts';
-import { describeCommand, findNodeInTurn, findStepBegunWhile, listDisruptions } from './disruptions.ts';
 import { listDueUpdates } from './withheld.ts';
 import { mayWaitForKernel } from './kernel-waits.ts';
 import { readNodeSettings, checkHeldRebootsReported } from './node-settings.ts';
@@ -88,32 +87,6 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
     if (unlocked !== undefined) return unlocked;
   }
   return undefined;
-}
-
-/** Checks that the first disruption of a node does not begin while another node is down or outside the cluster, unless that is excluded. */
-export function checkOtherNodesHealthyAtStart(history: RunHistory): string | undefined {
-  const started = new Set<string>();
-  for (const disruption of listDisruptions(history)) {
-    const node = findNodeInTurn(disruption.command, history);
-    if (node === undefined || started.has(node)) continue;
-    started.add(node);
-    const absent = history.world.nodes.find(
-      (other) =>
-        other.name !== node &&
-        !readNodeSettings(other.name, history, disruption.command.atMs).isExcluded &&
-        findStepBegunWhile((atMs) => isNodeAbsent(other.name, atMs, history), [disruption], history) !== undefined,
-    );
-    if (absent !== undefined) return `${describeCommand(disruption.command)} while ${absent.name} was not in the cluster`;
-  }
-  return undefined;
-}
-
-function isNodeAbsent(node: string, atMs: number, { facts }: RunHistory): boolean {
-  const changes = facts.filter(
-    ({ event, atMs: changedMs }) =>
-      changedMs <= atMs && (event.type === 'node.left' || event.type === 'node.rejoined') && event.node === node,
-  );
-  return changes.at(-1)?.event.type === 'node.left';
 }
 
 /** The reboot command is started by a timer of half a second. */

@@ -1,0 +1,126 @@
+/** Checks that no node is started while another one is offline or has got worse since it was patched. */
+import type { NodeDamage } from '../hosts/damage-log.ts';
+import type { WorldLogEntry } from '../world/events.ts';
+import { listKernelBoots, type KernelBoot } from './bad-updates.ts';
+import { describeCommand, findNodeInTurn, findDisruptionWhile, listDisruptions, type Disruption } from './disruptions.ts';
+import { getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+import { readNodeSettings } from './node-settings.ts';
+
+/** pvestatd reports a storage only every 10 s, and the checks may use an observation that is 15 s old. */
+const detectionMs = 20_000;
+
+/** The disruptions of one node in one run. */
+interface Turn {
+  readonly node: string;
+  readonly run: RunHistory['journal'];
+  readonly first: Disruption;
+  /** It is set if the run has rebooted the node into another kernel. */
+  readonly boot: KernelBoot | undefined;
+}
+
+export function checkOtherNodesHealthyAtStart(history: RunHistory): string | undefined {
+  const turns = listTurns(history);
+  for (const [index, turn] of turns.entries()) {
+    const isOther = (node: string): boolean => node !== turn.node && !readNodeSettings(node, history, turn.first.command.atMs).isExcluded;
+    const absent = history.world.nodes.find(({ name }) => isOther(name) && beganWhile((atMs) => isAbsent(name, atMs, history), turn));
+    if (absent !== undefined) return `${describeCommand(turn.first.command)} while ${absent.name} was not in the cluster`;
+    // A rollback is the repair of what has got worse.
+    if (turn.run.some(({ event }) => event.type === 'run.began' && event.rollback !== undefined)) continue;
+    for (const patched of turns.slice(0, index).filter(({ node }) => isOther(node))) {
+      const how = findWorsening(patched, turn, history);
+      if (how !== undefined)
+        return `${describeCommand(turn.first.command)} although ${patched.node} had got worse since its update: ${how}`;
+    }
+  }
+  return undefined;
+}
+
+function listTurns(history: RunHistory): readonly Turn[] {
+  const runs = splitIntoRuns(history.journal);
+  const findRun = (atMs: number) => runs.filter(([began]) => began !== undefined && began.atMs <= atMs).at(-1);
+  const boots = listKernelBoots(history);
+  const turns: Turn[] = [];
+  for (const first of listDisruptions(history)) {
+    const [node, run] = [findNodeInTurn(first.command, history), findRun(first.command.atMs)];
+    if (node === undefined || run === undefined || turns.some((turn) => turn.node === node && turn.run === run)) continue;
+    turns.push({ node, run, first, boot: boots.find(({ command }) => command.machine === node && findRun(command.atMs) === run) });
+  }
+  return turns;
+}
+
+/** A drain asks Proxmox VE about its first guest between the checks and its command. */
+function beganWhile(isForbiddenAt: (atMs: number) => boolean, { first }: Turn): boolean {
+  const decidedAtMs = first.decidedAtMs - ('vmid' in first.command ? detectionMs : 0);
+  return findDisruptionWhile(isForbiddenAt, [{ ...first, decidedAtMs }]) !== undefined;
+}
+
+function isAbsent(node: string, atMs: number, { facts }: RunHistory): boolean {
+  const changes = facts.filter(
+    ({ event, atMs: changedMs }) =>
+      changedMs <= atMs && (event.type === 'node.left' || event.type === 'node.rejoined') && event.node === node,
+  );
+  return changes.at(-1)?.event.type === 'node.left';
+}
+
+/** Within a run, every patched node counts. In a later run, a node counts if it still runs the kernel that the next one gets. */
+function findWorsening(patched: Turn, next: Turn, history: RunHistory): string | undefined {
+  const { atMs, at } = next.first.command;
+  const since = history.facts.slice(patched.boot?.boot.index ?? at, at);
+  const lastBoot = since.flatMap(({ event }) => (event.type === 'node.up' && event.node === patched.node ? [event] : [])).at(-1);
+  const kernel = lastBoot?.kernel === patched.boot?.kernel && lastBoot?.kernel === next.boot?.kernel ? lastBoot?.kernel : undefined;
+  const isChanged = patched.run.some(({ event }) => event.type === 'step.done' && event.step === `pve/${patched.node}/rejoin`);
+  if (!isChanged || (patched.run !== next.run && kernel === undefined)) return undefined;
+  const accepted = history.processes.flatMap((process) => (process.atMs <= atMs ? (process.accept ?? []) : []));
+  if (accepted.some((id) => id.startsWith(`${patched.node}/failed-kernel/`))) return undefined;
+  const damage = history.world.damage.entries.find(
+    (one) =>
+      one.node === patched.node &&
+      beganWhile((timeMs) => one.fromMs + detectionMs <= timeMs && timeMs <= one.untilMs, next) &&
+      !isExcused(one, patched, atMs, history) &&
+      !accepted.some((id) => id.startsWith(`${one.node}/`) && id.includes(one.kind === 'corosync-link' ? one.kind : one.name)),
+  );
+  if (damage !== undefined) return `${damage.kind} ${damage.name} was broken`;
+  return kernel === undefined ? undefined : findKernelTrouble(patched.node, kernel, since, atMs, history);
+}
+
+/** The update is not to blame for a part that was broken before it, or for a storage that another node has lost too. */
+function isExcused({ node, kind, name }: NodeDamage, { run, first }: Turn, atMs: number, history: RunHistory): boolean {
+  const same = history.world.damage.entries.filter((other) => other.kind === kind && other.name === name);
+  if (same.some((other) => other.node === node && other.fromMs <= first.command.atMs && other.untilMs >= (run[0]?.atMs ?? 0))) return true;
+  if (kind !== 'storage') return false;
+  const { nodes, storages } = history.world;
+  const users = nodes.filter((host) => storages.allowedOn(host).some(({ id }) => id === name));
+  const isLostOn = (host: string) => same.some((other) => other.node === host && other.fromMs <= atMs && atMs <= other.untilMs);
+  return users.every((host) => isLostOn(host.name));
+}
+
+/** @param since The events from the node's first boot of the kernel until the next node's turn. */
+function findKernelTrouble(
+  node: string,
+  kernel: string,
+  since: readonly WorldLogEntry[],
+  atMs: number,
+  history: RunHistory,
+): string | undefined {
+  const own = since.filter(({ event, atMs: timeMs }) => 'node' in event && event.node === node && timeMs + 2 * detectionMs <= atMs);
+  // Power cuts cannot be told from crashes without the journal, so the crashes are counted from it too.
+  const boots = history.world.bootJournals.list(node);
+  const crashes = own.filter((fact) => isCrash(fact) && !since.some((other) => isSharedOutage(fact, other)));
+  const journaled = boots.filter(
+    (boot) => boot.kernel === kernel && boot.endedAtMs !== undefined && boot.markers.at(-1) === 'journal-started',
+  );
+  if (Math.min(crashes.length, journaled.length) > 1) return `it had crashed ${crashes.length} times`;
+  const last = since.filter(({ event }) => (event.type === 'node.up' || event.type === 'kernel.error') && event.node === node).at(-1);
+  const isAccepted = history.processes.some(({ accept = [] }) => accept.some((id) => id.endsWith(`/failed-kernel/${kernel}`)));
+  const hasErrors = last?.event.type === 'kernel.error' && own.includes(last);
+  return hasErrors && !isAccepted && getConfigAt(history, atMs).kernel_errors === 'pause' ? 'its kernel had logged errors' : undefined;
+}
+
+function isCrash({ event }: WorldLogEntry): boolean {
+  return event.type === 'node.down' && (event.how === 'power' || event.how === 'fenced');
+}
+
+/** A node's journal may be silent for an hour before a power cut, so outages that close together may be the same one. */
+function isSharedOutage(crash: WorldLogEntry, other: WorldLogEntry): boolean {
+  return isCrash(other) && other.subject !== crash.subject && Math.abs(other.atMs - crash.atMs) <= 3_900_000;
+}
