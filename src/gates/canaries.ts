@@ -75,8 +75,17 @@ export function formatPackageVersions(updates: readonly PackageVersion[]): strin
   return updates.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
-export function formatPackageRollbackAdvice(node: string, updates: readonly PackageVersion[]): string {
-  const [first, ...others] = updates.map(({ name }) => name);
-  const alternatives = others.length === 0 ? '' : ` (or ${others.join(', ')})`;
-  return `to go back: proxroll rollback ${node} --package ${first ?? 'NAME'}${alternatives}`;
+export interface SuspectVersion extends PackageVersion {
+  readonly isInstalledByHand?: true | undefined;
+}
+
+/** `proxroll rollback` knows the previous version only of a package that a run has upgraded. */
+export function formatPackageRollbackAdvice(node: string, suspects: readonly SuspectVersion[]): string {
+  const undoable = suspects.filter(({ isInstalledByHand }) => isInstalledByHand !== true);
+  const [first, ...others] = undoable.length > 0 ? undoable : suspects;
+  const { name = 'NAME', version = 'VERSION' } = first ?? {};
+  const alternatives = others.length === 0 ? '' : ` (or ${others.map((other) => other.name).join(', ')})`;
+  return undoable.length > 0
+    ? `to go back: proxroll rollback ${node} --package ${name}${alternatives}`
+    : `to go back, install the previous ${name}${alternatives} on ${node} with apt, and keep the new one out: proxroll reject ${name} ${version}`;
 }

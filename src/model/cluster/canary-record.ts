@@ -15,6 +15,8 @@ interface CanaryPass {
 
 export interface CanaryFailure extends Omit<CanaryPass, 'failure'> {
   readonly failure: string;
+  /** True if no run has installed this version on the node. */
+  readonly isInstalledByHand?: true | undefined;
   /** All versions that the restart has tried, including this record's. The failure shows only that they do not work together. */
   readonly suspects: readonly { readonly name: string; readonly version: string }[];
 }

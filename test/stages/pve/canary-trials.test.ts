@@ -87,8 +87,14 @@ test('tries a version that the node of the canary already has, before any other 
 });
 
 test('keeps a bad version from the other nodes if the node of the canary already has it', async () => {
-  await run(`do: [${byHand}, ${regression('start', 'pve-qemu-kvm', '10.2.1-1')}]
+  const result = await run(`do: [${byHand}, ${regression('start', 'pve-qemu-kvm', '10.2.1-1')}]
 expect: { run: paused, pause: canary.failed, nodes: { pve1: { packages-pending: 1 }, pve3: { packages-pending: 1 } } }`);
+  const [pause] = listPauses(result);
+  assert.match(
+    pause?.advice ?? '',
+    /^to go back, install the previous pve-qemu-kvm on pve2 with apt, .*: proxroll reject pve-qemu-kvm 10\.2\.1-1; /,
+  );
+  assert.match(result.history.printed, /"isInstalledByHand":true/);
 });
 
 test('does not restart a canary on a node that is no target', async () => {

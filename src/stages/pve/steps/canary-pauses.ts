@@ -2,10 +2,11 @@
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
+import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
-import { isSameVersion } from '../../../gates/canary-results.ts';
+import { formatPackageRollbackAdvice, formatPackageVersions, type SuspectVersion } from '../../../gates/canaries.ts';
+import { isSameVersion, listUpdates } from '../../../gates/canary-results.ts';
 import type { CanaryStep, PackageVersion } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -63,7 +64,8 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
     return createNotTriedPause(step, { evidence: `${evidence}; ${node} has booted meanwhile`, remedy: 'repair it', isDown: true });
   // The node may lack a planned version, because it was rejected right before the upgrade or has been downgraded since.
   const installed = await tryQuery(getHostShell(context, node), installedPackagesQuery);
-  const suspects = step.updates.filter(({ name, version }) => !installed.known || installed.value[name] === version);
+  const present = step.updates.filter(({ name, version }) => !installed.known || installed.value[name] === version);
+  const suspects = await markManualInstalls(node, present, context);
   if (suspects.length === 0)
     return createNotTriedPause(step, { evidence: `${evidence}; ${node} does not have this update`, remedy: 'repair it', isDown: true });
   await recordCanaryResult(step, suspects, toSingleLine(`${headline}: ${evidence}`, maxReasonLength), context);
@@ -76,6 +78,18 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
     // Only this step decides about the canary, so the recovery gate must not pause for it a second time.
     guestsDown: [step.canary.vmid],
   });
+}
+
+async function markManualInstalls(
+  node: string,
+  updates: readonly PackageVersion[],
+  context: RunContext,
+): Promise<readonly SuspectVersion[]> {
+  const runs = [context.state(), ...(await readEarlierRuns(context.runtime.ports.store, context.state().run))];
+  const upgraded = runs
+    .flatMap(({ steps }) => [...steps.values()])
+    .flatMap(({ step }) => (step.kind === 'upgrade' && step.node === node ? listUpdates(step.set) : []));
+  return updates.map((update) => (upgraded.some((one) => isSameVersion(one, update)) ? update : { ...update, isInstalledByHand: true }));
 }
 
 /** A node that crashes takes its canary along. Each resume begins the trial again. */
@@ -93,18 +107,19 @@ async function hasNodeBootedDuringTrial({ id, node }: CanaryStep, context: RunCo
 /** @param failure - It is `undefined` if the canary has passed. */
 export function recordCanaryResult(
   { node, canary: { vmid, kind } }: CanaryStep,
-  tried: readonly PackageVersion[],
+  tried: readonly SuspectVersion[],
   failure: string | undefined,
   context: RunContext,
 ): Promise<void> {
+  const suspects = tried.map(({ name, version }) => ({ name, version }));
   return changeUpdateTrials(context.runtime.ports.store, ({ canaries }) => ({
     canaries: [
       ...canaries.filter(
         (old) => old.vmid !== vmid || !tried.some((one) => isSameVersion(one, { name: old.package, version: old.version })),
       ),
-      ...tried.map(({ name, version }) => {
+      ...tried.map(({ name, version, isInstalledByHand }) => {
         const record = { node, vmid, kind, package: name, version };
-        return failure === undefined ? record : { ...record, failure, suspects: tried };
+        return failure === undefined ? record : { ...record, failure, isInstalledByHand, suspects };
       }),
     ],
   }));

@@ -8,8 +8,10 @@ import {
   listCanaryTrials,
   type Canary,
   type CanaryTrial,
+  type SuspectVersion,
 } from '../../../../gates/canaries.ts';
 import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canary-results.ts';
+import type { CanaryFailure } from '../../../../model/cluster/canary-record.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
@@ -34,6 +36,10 @@ export const checkCanaries: PreflightCheck = (context) => {
     ...canaries.flatMap((one) => describeCanary(one, context)),
   ];
 };
+
+function toSuspect({ package: name, version, isInstalledByHand }: CanaryFailure): SuspectVersion {
+  return { name, version, isInstalledByHand };
+}
 
 function listPending({ hosts }: PreflightContext) {
   return hosts.flatMap(({ node, facts }) => (facts.pending.known ? [{ node, set: facts.pending.value }] : []));
@@ -61,7 +67,7 @@ function describeFailures(context: PreflightContext): readonly FindingWithoutChe
   const byCanary = new Map(hits.map(({ record }) => [`${record.node}/${record.vmid}`, record]));
   return [...byCanary.values()].map(({ node, vmid, failure }) => {
     const own = hits.filter(({ record }) => record.node === node && record.vmid === vmid);
-    const updates = [...new Set(own.map(({ record }) => record))].map((record) => ({ name: record.package, version: record.version }));
+    const updates = [...new Set(own.map(({ record }) => record))].map(toSuspect);
     return {
       severity: 'blocker',
       subject: node,
@@ -137,7 +143,7 @@ export function describeMissingCanary(
   const suspected = updates
     .map((update) => decideTrialState(kind, update, cluster))
     .flatMap((one) => (one.state === 'suspected' ? [one.failure] : []));
-  const suspects = suspected.map((record) => ({ name: record.package, version: record.version }));
+  const suspects = suspected.map(toSuspect);
   const [earlier] = suspected;
   return {
     severity: 'blocker',
