@@ -1,7 +1,7 @@
 /** Planted bugs that let a bad version spread. */
 import type { Ports } from '../src/ports/ports.ts';
 import type { PlantedBug } from './planted-bugs.ts';
-import { withRewrittenOutput } from './planted-ports.ts';
+import { withRewrittenOutput, withShell } from './planted-ports.ts';
 
 function withoutUpdateTrials(real: Ports): Ports {
   const read = (path: string): Promise<string | undefined> =>
@@ -13,6 +13,14 @@ function withoutUpdateTrials(real: Ports): Ports {
 /** Replaces a text in everything that proxroll reads. */
 function withMisread(text: RegExp, replacement: string): (real: Ports) => Ports {
   return (real) => withRewrittenOutput(real, (_command, { stdout }) => stdout.replace(text, replacement));
+}
+
+function buildUpdateCommandScenario(upgrades: string): string {
+  return `world: three-nodes
+due: []
+machines: { 192.0.2.6: { name: media, pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-3 }], update-command: { upgrades: ${upgrades} } } }
+rejections: [{ package: curl, version: 8.14.1-3 }]
+config: { machines: { media: { kind: linux, host: 192.0.2.6, update: update } } }`;
 }
 
 const twoNodesDue = 'world: three-nodes\ndue: [pve2, pve3]\n';
@@ -47,6 +55,33 @@ export const plantedUpdateBugs: readonly PlantedBug[] = [
     scenario:
       'world: three-nodes\ndue: []\nnodes: { pve2: { pending: [{ name: pve-qemu-kvm, to: 10.2.1-1 }] } }\nrejections: [{ package: pve-qemu-kvm, version: 10.2.* }]',
     ports: withMisread(/"10\.2\.\*"/, '"10.3.*"'),
+  },
+  {
+    invariant: 45,
+    bug: 'an update command gets no pins',
+    scenario: buildUpdateCommandScenario('all'),
+    ports: (real) =>
+      withShell(real, (host, command, inner) =>
+        inner.run(
+          host,
+          command.argv.includes('start-update') ? { ...command, argv: [command.argv[0], ...command.argv.slice(1, -1)] } : command,
+        ),
+      ),
+  },
+  {
+    invariant: 45,
+    bug: 'the version that an update command has installed is misread',
+    scenario: buildUpdateCommandScenario('without-pins'),
+    ports: withMisread(/\tcurl\t8\.14\.1-3/, '\tcurl\t8.14.1-2'),
+  },
+  {
+    invariant: 45,
+    bug: 'a rejection that is made during an upgrade is misread',
+    scenario: `world: three-nodes
+due: []
+nodes: { pve2: { pending: [{ name: bash, to: 5.2.37-3 }, { name: pve-container, to: 6.0.18 }] } }
+do: [{ when: apt upgrade begins on pve2, person: rejects, package: pve-container, version: 6.0.* }]`,
+    ports: withMisread(/"6\.0\.\*"/, '"6.1.*"'),
   },
   {
     invariant: 46,

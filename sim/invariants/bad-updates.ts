@@ -3,25 +3,13 @@ import { defaultKernelByPveMajor } from '../hosts/node.ts';
 import { getFaultEffect, type TimedWorldCommand, type WorldLogEntry } from '../world/events.ts';
 import type { RejectionSpec } from '../world/spec.ts';
 import { matchesPackagePattern } from './configuration.ts';
-import { getConfigAt, listPackagesChangedBy, type RunHistory } from './history.ts';
+import { getConfigAt, type RunHistory } from './history.ts';
 
 /** A command that arrives this soon after a change rests on an earlier observation. A reboot may use one that is 15 s old. */
 const graceMs = 30_000;
 
-export function checkNoRejectedVersionInstalled(history: RunHistory): string | undefined {
-  for (const command of history.world.log.commands.filter(({ action }) => action === 'upgrade')) {
-    const rejections = listRejectionsInForce(command, history);
-    if (rejections.length === 0) continue;
-    const changed = listPackagesChangedBy(command, history.facts).find(
-      ({ name, to }) => to !== undefined && isRejected(name, to, rejections),
-    );
-    if (changed !== undefined) return `${command.machine} got ${changed.name} ${changed.to ?? ''}, which is rejected`;
-  }
-  return undefined;
-}
-
 /** Lists the rejections of the command's machine that existed both when it arrived and shortly before. */
-function listRejectionsInForce({ machine, atMs, at }: TimedWorldCommand, { facts }: RunHistory): readonly RejectionSpec[] {
+export function listRejectionsInForce({ machine, atMs, at }: TimedWorldCommand, { facts }: RunHistory): readonly RejectionSpec[] {
   const lists = facts.slice(0, at).flatMap((fact) => (fact.event.type === 'rejections' ? [{ atMs: fact.atMs, ...fact.event }] : []));
   const earlier = lists.filter((list) => list.atMs <= atMs - graceMs || list.atMs === facts[0]?.atMs).at(-1)?.rejections ?? [];
   const scope = /^(?:vm|ct) (\d+) /.exec(machine)?.[1] ?? machine;
@@ -31,7 +19,7 @@ function listRejectionsInForce({ machine, atMs, at }: TimedWorldCommand, { facts
 }
 
 /** The package of a kernel series stands for its images too. */
-function isRejected(name: string, version: string, rejections: readonly RejectionSpec[]): boolean {
+export function isRejected(name: string, version: string, rejections: readonly RejectionSpec[]): boolean {
   const names = [name, /^proxmox-kernel-\d+\.\d+/.exec(name)?.[0]];
   return rejections.some((one) => names.includes(one.package) && matchesPackagePattern(version, one.version));
 }

@@ -44,7 +44,8 @@ import { checkDnsStaysAvailable } from './dns.ts';
 import { checkProtectionsKept, checkReleaseKept } from './protections.ts';
 import { checkPoolsNotFilled, checkVotesStayRouted } from './underneath.ts';
 import { checkSnapshotLeftoversReported } from './snapshots.ts';
-import { checkNoFailedKernelBooted, checkNoRejectedVersionInstalled } from './bad-updates.ts';
+import { checkNoFailedKernelBooted } from './bad-updates.ts';
+import { checkNoRejectedVersionInstalled } from './rejected-versions.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
@@ -101,7 +102,7 @@ export const invariants: readonly Invariant[] = [
   { number: 42, name: 'foreign locks, host keys, repositories and package holds are left alone', findViolation: checkProtectionsKept },
   { number: 43, name: 'no release is upgraded and no part of Proxmox VE is removed', findViolation: checkReleaseKept },
   { number: 44, name: 'no snapshot of the run and no lock of one is left unreported', findViolation: checkSnapshotLeftoversReported },
-  { number: 45, name: 'no machine gets a rejected version', findViolation: checkNoRejectedVersionInstalled },
+  { number: 45, name: 'no machine gets a rejected version, or its turn fails', findViolation: checkNoRejectedVersionInstalled },
   { number: 46, name: 'no node boots a kernel that has failed on another', findViolation: checkNoFailedKernelBooted },
   { number: 47, name: 'no vote is cut off by stopping its router', findViolation: checkVotesStayRouted },
   { number: 48, name: 'no snapshot or upgrade of a guest fills its pool', findViolation: checkPoolsNotFilled },
