@@ -13,6 +13,7 @@ import { buildClusterPlan } from '../plan/plan.ts';
 import { warnOfNodesWithBadVersion } from '../rollback/other-nodes.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
+import { addRepairProgress } from './repair-turn.ts';
 import { patchSingleNode } from './node-turn.ts';
 import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
@@ -110,7 +111,7 @@ async function learnFromError(error: unknown, node: string, context: RunContext)
   if (!(error instanceof PauseError)) return error;
   if (error.code === 'canary.failed') return learnFromCanaryPause(error, node, context);
   const explained = await blameStoppedStorageProviders(error, node, context);
-  return explained ?? addGuestRuntimeAdvice(await learnFromPause(error, node, context), node, context);
+  return explained ?? addGuestRuntimeAdvice(addRepairProgress(await learnFromPause(error, node, context), context), node, context);
 }
 
 /** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */

@@ -2,11 +2,18 @@
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import type { Step } from '../../../model/plan/step.ts';
+import { assessRepair } from '../../../gates/repair.ts';
+import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
+import { formatRollbackCommand } from '../../../model/run/rollback.ts';
 import { listNodeOsds } from '../discovery/node-selectors.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
-import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, waitForNodeChecksToPass } from '../steps/wait-for-checks.ts';
+import {
+  freshClusterStateMaxAgeMs,
+  isKernelRollbackPrepared,
+  mayBeMissingQuorumVotes,
+  waitForNodeChecksToPass,
+} from '../steps/wait-for-checks.ts';
 
 /** Returns whether the step ends the preparation of a rollback, and nothing after it has begun. */
 export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, context: RunContext): boolean {
@@ -22,23 +29,43 @@ export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, cont
 /**
  * Waits until a kernel rollback may drain and reboot its node, unless it has nothing further to do.
  *
- * @throws PauseError that also says what has been done.
+ * @throws PauseError
  */
 export async function waitUntilRepairMayContinue(node: string, context: RunContext): Promise<void> {
   const { rollback, deadlines } = context.runtime.config;
   if (rollback?.kind !== 'kernel') return;
   const reboots = rollback.runsPreviousKernel !== true;
   if (!reboots && rollback.inherited === undefined) return;
-  try {
-    // Writing the boot entries takes long enough for another node to leave the cluster.
-    const maxStateAgeMs = (await mayBeMissingQuorumVotes(context)) ? 0 : freshClusterStateMaxAgeMs;
-    const cluster = await waitForNodeChecksToPass(node, context, {}, maxStateAgeMs, minutesToMs(deadlines.drain));
-    const osds = listNodeOsds(cluster, node);
-    if (reboots && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
-  } catch (error) {
-    if (!(error instanceof PauseError) || !['check.blocked', 'protect.failed'].includes(error.code)) throw error;
-    const remaining = reboots ? `${node} cannot reboot safely` : `${node} cannot return to service`;
-    const headline = `kernel ${rollback.from} is rejected and ${rollback.to} is pinned, but ${remaining}: ${error.reason.headline}`;
-    throw new PauseError(error.code, { ...error.reason, headline });
-  }
+  // Writing the boot entries takes long enough for another node to leave the cluster.
+  const maxStateAgeMs = (await mayBeMissingQuorumVotes(context)) ? 0 : freshClusterStateMaxAgeMs;
+  const cluster = await waitForNodeChecksToPass(node, context, {}, maxStateAgeMs, minutesToMs(deadlines.drain));
+  const osds = listNodeOsds(cluster, node);
+  if (reboots && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
+}
+
+/**
+ * Adds what a kernel rollback has done to a pause that keeps it from going on. The obstacle may be another node that the same kernel has
+ * damaged, so the rollback of such a node is offered.
+ */
+export function addRepairProgress(pause: PauseError, context: RunContext): PauseError {
+  const { rollback, steps } = context.state();
+  if (rollback?.kind !== 'kernel' || !isKernelRollbackPrepared(context)) return pause;
+  const { node, from, to, runsPreviousKernel } = rollback;
+  const hasRebooted = steps.get(buildNodeStepId(node, 'reboot'))?.status === 'done';
+  if (hasRebooted || !['check.blocked', 'protect.failed', 'reboot.unsafe'].includes(pause.code)) return pause;
+  const cluster = context.getClusterState();
+  const damaged = cluster.nodes.filter(({ name, host }) => {
+    if (name === node || !host.answered || !host.facts.kernel.known || host.facts.kernel.value.running !== from) return false;
+    const { isOutsideCluster, lostCephDaemons } = assessRepair(cluster, name);
+    return isOutsideCluster || lostCephDaemons.length > 0;
+  });
+  const offers = damaged.map(
+    ({ name }) => `; to repair ${name} first, which runs the same kernel: ${formatRollbackCommand({ node: name })}`,
+  );
+  const remaining = runsPreviousKernel === true ? `${node} cannot return to service` : `${node} cannot reboot safely`;
+  return new PauseError(pause.code, {
+    ...pause.reason,
+    headline: `kernel ${from} is rejected and ${to} is pinned, but ${remaining}: ${pause.reason.headline}`,
+    advice: `${pause.reason.advice}${offers.join('')}`,
+  });
 }

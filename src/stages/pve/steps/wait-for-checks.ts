@@ -249,7 +249,7 @@ function buildNodeChecks(
 }
 
 /** Returns whether the run has rejected the bad kernel and, unless an administrator had done so, pinned the previous one. */
-function isKernelRollbackPrepared(context: RunContext): boolean {
+export function isKernelRollbackPrepared(context: RunContext): boolean {
   const steps = [...context.state().steps.values()].filter(({ step }) => step.kind === 'reject' || step.kind === 'pin-kernel');
   return steps.length > 0 && steps.every(({ status }) => status === 'done');
 }
