@@ -3,6 +3,7 @@ import type { DowngradeSimulation } from '../clients/downgrade.ts';
 import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
 import { findProtectedProduct } from '../../../model/packages/protected-packages.ts';
+import { findRejection, type Rejection } from '../../../model/packages/rejection.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { PackageRollback } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
@@ -15,6 +16,7 @@ export interface PackageRollbackFacts {
   /** The source package of each installed package. */
   readonly sources: Readonly<Record<string, string>>;
   readonly held: readonly string[];
+  readonly rejections?: readonly Rejection[];
   /** The changes of each upgrade that proxroll has planned for the node, most recent first. */
   readonly upgrades: readonly (readonly PackageChange[])[];
 }
@@ -86,6 +88,13 @@ async function addDependants(
     const obstacle = findObstacle(stripArchitecture(name), facts);
     if (obstacle !== undefined) return obstacle;
     const [version = '', offered] = [earlier.get(name), await apt.listOfferedVersions(name)];
+    const rejection = findRejectionOfOlderVersion(stripArchitecture(name), version, facts);
+    if (rejection !== undefined)
+      return refuse(
+        `${node} would return to ${name} ${version}, which is rejected too`,
+        `the rejection is ${rejection.package} ${rejection.version}`,
+        `if that version is fine: proxroll reject --lift ${rejection.package}; then: proxroll rollback ${node} --package ${requested}`,
+      );
     if (!offered.includes(version))
       return refuse(
         `${name} ${version} is no longer available to ${node}`,
@@ -112,6 +121,15 @@ async function addDependants(
     result.kind === 'resolved' ? `apt would remove ${formatList(inTheWay)}` : result.message,
     `to see why, run on ${node}: apt-get -s install ${chosen.join(' ')}; to keep the bad version off the other machines: ${formatRejectCommand(facts)}`,
   );
+}
+
+/** apt installs a version that is named on its command line in spite of any pin. */
+function findRejectionOfOlderVersion(
+  name: string,
+  version: string,
+  { node, sources, rejections = [] }: PackageRollbackFacts,
+): Rejection | undefined {
+  return findRejection(rejections, node, name, version) ?? findRejection(rejections, node, sources[name] ?? name, version);
 }
 
 /** Returns the candidate whose downgrade leaves the fewest removals. */

@@ -69,7 +69,7 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
   const named = findNamedKernel(request);
   const rollback = await (request.package === undefined || named !== undefined
     ? resolveKernel(shell, host.facts, cluster, history, { named, failed: listFailedKernels(cluster, config) })
-    : resolvePackage(shell, request.package, host.facts, history));
+    : resolvePackage(shell, request.package, host.facts, cluster, history));
   if (rollback.kind === 'refused' || history.replaced === undefined) return rollback;
   return { ...rollback, ...describeInheritance(history.replaced, rollback) };
 }
@@ -126,13 +126,22 @@ async function resolvePackage(
   shell: HostShell,
   name: string,
   { aptHolds }: HostFacts,
+  { rejections = knownValue([]) }: ClusterState,
   { upgrades }: NodeHistory,
 ): Promise<Rollback | RollbackRefusal> {
   const node = shell.host.name;
   const installed = await runQuery(shell, installedPackagesQuery);
   const sources = Object.fromEntries((await runQuery(shell, installedSourcesQuery)).map((other) => [other.name, other.source]));
   const choice = await choosePackageRollback(
-    { node, name, installed, sources, held: unwrapQueryResultOrThrow(aptHolds), upgrades },
+    {
+      node,
+      name,
+      installed,
+      sources,
+      rejections: unwrapQueryResultOrThrow(rejections),
+      held: unwrapQueryResultOrThrow(aptHolds),
+      upgrades,
+    },
     {
       listOfferedVersions: (other) => runQuery(shell, offeredVersionsQuery(other)),
       simulate: (chosen) => runQuery(shell, downgradeTrialQuery(chosen)),

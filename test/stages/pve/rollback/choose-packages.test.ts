@@ -171,3 +171,13 @@ test('adds the dependant that leaves the fewest removals, the first of equals, a
   assert.equal(await choose('a', tied), 'a=1 qemu-server=1 libfoo=1');
   assert.equal(await chooseInFull('a', all, {}, { 'pve-manager': ['2'] }), 'a=1 qemu-server=1');
 });
+
+test('refuses to return to a version that is rejected too, by its name or its source', async () => {
+  const rejecting = (name: string, more: object = {}) => ({
+    sources: { a: 'source' },
+    rejections: [{ package: name, version: '*', reason: '', atMs: 0, ...more }],
+  });
+  for (const name of ['a', 'source'])
+    assert.equal(await choose('a', {}, rejecting(name)), 'pve2 would return to a 1, which is rejected too');
+  assert.equal(await choose('a', {}, rejecting('a', { machine: 'pve3' })), 'a=1');
+});
