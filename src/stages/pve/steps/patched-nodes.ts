@@ -43,14 +43,15 @@ interface JudgedNode extends PatchedNode {
 
 /** Lists the nodes that have passed their `rejoin` step. Journals of every release have the baseline there. */
 function listPatchedNodes(trials: Pick<ClusterState, 'updateTrials'>, context: RunContext): readonly PatchedNode[] {
-  const { steps, run } = context.state();
+  const { steps, run, nodesDone } = context.state();
   return [...steps.values()].flatMap(({ step, status }) => {
     if (step.kind !== 'rejoin' || status !== 'done') return [];
     const { node, before: baseline } = step;
     const reboot = steps.get(buildNodeStepId(node, 'reboot'));
     const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
     const record = listKernelRecords(trials).find((other) => other.node === node && other.run === run && other.kernel === kernel);
-    return [{ node, baseline, record, hasRebooted: reboot !== undefined }];
+    const hasRebooted = reboot !== undefined || nodesDone.some((done) => done.node === node && done.rebooted);
+    return [{ node, baseline, record, hasRebooted }];
   });
 }
 
