@@ -84,12 +84,19 @@ const at = (hour: number, action: Action): Action => ({ when: `+${hour}h after s
 function drawGoodWeeks(stream: RandomStream, nodes: readonly string[], first: readonly string[], lead: string | undefined) {
   const weeks = lead === undefined ? stream.pick([3, 3, 4]) : 5;
   const hadPowerCut = new Set<string>();
+  let hadBlackout = false;
   const drawEvent = (hour: number, week: number): readonly Action[] => {
     const node = stream.pick([...nodes, ...first, ...first]);
+    // Any reboot restarts the lead node's trial, so that node is left alone in the last week.
+    if (node === lead && week === weeks - 2) return [];
     const kind = stream.pick(['reboot', 'reboot', 'reboot', 'reboot', 'shutdown', 'power', 'blackout', 'vacuum'] as const);
     if (kind === 'shutdown') return [at(hour, { person: 'stops-node', node }), at(hour + 2, { node, does: 'switched-on' })];
-    if (kind === 'vacuum') return [at(hour, { node, journal: 'is-vacuumed' })];
-    if (kind === 'blackout' && week === 0) return [at(hour, { 'power-cut': nodes })];
+    // Only the journal of a node on another kernel shows that an outage was shared.
+    if (kind === 'vacuum' && (!hadBlackout || first.includes(node))) return [at(hour, { node, journal: 'is-vacuumed' })];
+    if (kind === 'blackout' && week === 0) {
+      hadBlackout = true;
+      return [at(hour, { 'power-cut': nodes })];
+    }
     if (kind !== 'power' || hadPowerCut.has(node)) return [at(hour, { person: 'reboots-node', node })];
     hadPowerCut.add(node);
     return [at(hour, { node, does: 'power-cycles' })];

@@ -13,6 +13,7 @@ export interface WatchedBoots {
 interface Outage {
   readonly boot: JournaledBoot;
   readonly untilMs: number;
+  readonly nextKernel: string | undefined;
 }
 
 /** Hardware clocks differ by this much before the nodes have synchronised them. */
@@ -26,9 +27,10 @@ export function findUnexplainedBoots(watched: WatchedBoots, history: BootHistory
   const ended = listOutages(history.slice(Math.max(first, 0))).filter(
     ({ boot }) => boot.bootId !== currentBootId && (boot.kernel === undefined ? first >= 0 : boot.kernel === kernel),
   );
+  // The journal of a node with a long uptime has often lost the start of that boot, and with it the kernel's name.
   const foreign = otherHistories
     .flatMap(listOutages)
-    .filter(({ boot }) => boot.ending === 'abrupt' && boot.kernel !== undefined && boot.kernel !== kernel);
+    .filter(({ boot, nextKernel }) => boot.ending !== 'orderly' && (boot.kernel ?? nextKernel ?? kernel) !== kernel);
   const unexplained = ended
     .filter((outage) => outage.boot.ending === 'abrupt' && !foreign.some((other) => isSimultaneous(outage, other)))
     .map(({ boot }) => ({ bootId: boot.bootId, endedAtMs: boot.lastEntryMs }));
@@ -40,7 +42,7 @@ export function findUnexplainedBoots(watched: WatchedBoots, history: BootHistory
 function listOutages(history: BootHistory): readonly Outage[] {
   return history.flatMap((boot, index) => {
     const next = history[index + 1];
-    return next === undefined ? [] : [{ boot, untilMs: next.firstEntryMs }];
+    return next === undefined ? [] : [{ boot, untilMs: next.firstEntryMs, nextKernel: next.kernel }];
   });
 }
 

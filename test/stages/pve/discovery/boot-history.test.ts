@@ -53,6 +53,11 @@ const cases: readonly (readonly [what: string, events: readonly Event[], expecte
   ['a crash and a watchdog reset', [crash, watchdog], 'repeated'],
   ['crashes under the previous kernel', [pin(oldKernel), reboot, crash, crash, pin(kernel), reboot], 'none'],
   ['power cuts that also hit a node on another kernel', [cut('pve1', 'pve3'), cut('pve1', 'pve2', 'pve3')], 'none'],
+  [
+    'a power cut that also hits a node whose journal has lost the start of its boot',
+    [(world) => world.bootJournals.vacuum(world.node('pve1'), world.timers.now()), cut('pve1', 'pve3')],
+    'none',
+  ],
   ['crashes together with a node on the same kernel', [cut('pve2', 'pve3'), cut('pve2', 'pve3')], 'repeated'],
   ['crashes at other times than those of a node on another kernel', [crash, cut('pve1'), crash], 'repeated'],
   ['a crash while a person reboots a node on another kernel', [(world) => [world.boot.reboot(world.node('pve1')), crash(world)]], 'one'],
