@@ -215,7 +215,17 @@ test('mails root through sendmail by default before and after a run, before its 
   const isNotified = (message: Parameters<typeof receiverAcceptsMessage>[1]) =>
     receivers.some((receiver) => receiverAcceptsMessage(receiver, message));
   const wanted = notificationKinds.filter((kind) => kind !== 'test' && isNotified({ kind, severity: 'error' }));
-  assert.deepEqual([...wanted].sort(), ['abandoned', 'blocked', 'drained', 'failed', 'finished', 'not-back', 'paused', 'planned']);
+  assert.deepEqual([...wanted].sort(), [
+    'abandoned',
+    'blocked',
+    'drained',
+    'failed',
+    'finished',
+    'not-back',
+    'paused',
+    'planned',
+    'unhealthy',
+  ]);
   assert.ok(isNotified({ kind: 'reboot', severity: 'info', isOwnReboot: true }));
   assert.ok(!isNotified({ kind: 'reboot', severity: 'info' }));
   assert.ok(isNotified({ kind: 'finished', severity: 'info' }));
