@@ -20,7 +20,7 @@ export class SimBootJournals {
   readonly #volatile = new Set<string>();
 
   constructor(nodes: readonly SimNode[], log: WorldLog) {
-    for (const node of nodes) this.#boots.set(node.name, [beginBoot(node)]);
+    for (const node of nodes) this.#boots.set(node.name, [...listCrashedBoots(node), beginBoot(node)]);
     log.listen(({ event, atMs }) => {
       if (event.type !== 'node.asked-to-reboot' && event.type !== 'node.down' && event.type !== 'node.up') return;
       const node = nodes.find(({ name }) => name === event.node);
@@ -51,6 +51,16 @@ export class SimBootJournals {
   vacuum(node: SimNode, nowMs: number): void {
     this.#boots.set(node.name, [{ ...beginBoot(node), kernel: undefined, firstEntryMs: node.getWallTimeMs(nowMs), markers: [] }]);
   }
+}
+
+/** Each of these boots lasted a minute, and the next one followed at once. */
+function listCrashedBoots(node: SimNode): readonly SimJournaledBoot[] {
+  const { crashedBoots = [] } = node.spec;
+  return crashedBoots.map((bootId, index) => {
+    const boot = beginBoot(node);
+    const firstEntryMs = boot.firstEntryMs - (crashedBoots.length - index) * 60_000;
+    return { ...boot, bootId, firstEntryMs, endedAtMs: firstEntryMs + 59_000 };
+  });
 }
 
 function beginBoot(node: SimNode): SimJournaledBoot {

@@ -64,6 +64,8 @@ export interface NodeSpec {
   readonly pve?: PveMajor;
   /** The ID of the current boot. By default it is random. */
   readonly bootId?: string;
+  /** The IDs of earlier boots of the running kernel that ended without a shutdown, oldest first. */
+  readonly crashedBoots?: readonly string[];
   /** The node's uptime at the start of the simulation. The default is about a month. */
   readonly upForMs?: number;
   readonly memoryBytes?: number;

@@ -1,7 +1,6 @@
 /** Copies what earlier runs have stored and what the checks read again: rejected versions, failed kernels and the waits for new ones. */
 import type { Config } from '../../../src/config/schema.ts';
 import type { LeadNodeRecord } from '../../../src/gates/lead-node.ts';
-import { describeBootFindings, judgeBootFindings } from '../../../src/model/cluster/boot-history.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
 import { updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
@@ -14,6 +13,7 @@ type StateFile = readonly [path: string, content: object];
 type KernelWaitSettings = Pick<Config, 'lead_days' | 'new_kernel_series_days'>;
 
 const dayMs = 86_400_000;
+const lostBootId = '00000000-0000-4000-8000-000000000000';
 
 export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, config: KernelWaitSettings): WorldSpec {
   const { updateTrials } = cluster;
@@ -22,7 +22,7 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
   const records = [...trials, ...buildLeadNodeFiles(cluster, config)];
   const files = [...records, ...buildFirstSeenFiles(cluster, config)];
   // These records refer to the boot in which a kernel was tried.
-  const nodes = Object.entries(world.nodes).map(([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)) }] as const);
+  const nodes = Object.entries(world.nodes).map(([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) }] as const);
   return {
     ...world,
     ...(records.length === 0 ? {} : { nodes: Object.fromEntries(nodes) }),
@@ -31,15 +31,20 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
   };
 }
 
-/** A simulated node's journal begins with its current boot, so repeated crashes are copied as a recorded failure. */
+function getCrashedBoots({ bootFindings }: ClusterState, node: string): Pick<NodeSpec, 'crashedBoots'> {
+  const crashedBoots = bootFindings?.[node]?.unexplained.map(({ bootId }) => bootId) ?? [];
+  return crashedBoots.length === 0 ? {} : { crashedBoots };
+}
+
+/** A simulated node's journal has only the boots that crashed and the current one, so a record must refer to the first of them. */
 function copyTrials(trials: UpdateTrials, cluster: ClusterState): UpdateTrials {
   const copyRecord = (record: KernelRecord): KernelRecord => {
     const facts = findHostFacts(cluster, record.node);
     if (facts?.kernel.known !== true || facts.kernel.value.running !== record.kernel) return record;
     const boots = cluster.bootFindings?.[record.node];
-    const hasCrashed = boots !== undefined && judgeBootFindings(boots) === 'repeated';
-    const crashes = hasCrashed ? ({ cause: 'went-down', detail: describeBootFindings(boots) } as const) : undefined;
-    return { ...record, bootId: valueOrDefault(facts.bootId, record.bootId), failure: record.failure ?? crashes };
+    // If the real journal does not explain the reboots, the record names a boot that the simulated journal lacks too.
+    if (boots?.unknown !== undefined) return { ...record, bootId: lostBootId };
+    return { ...record, bootId: boots?.unexplained[0]?.bootId ?? valueOrDefault(facts.bootId, record.bootId) };
   };
   return { ...trials, kernels: trials.kernels.map(copyRecord) };
 }

@@ -56,6 +56,7 @@ const nodeSchema = z.strictObject({
   'second-address': z.string().optional(),
   votes: z.number().int().min(0).optional(),
   'boot-id': z.string().optional(),
+  'crashed-boots': z.array(z.string()).optional(),
   'up-for': timeSpanSchema.optional(),
   pve: z.union([z.literal(8), z.literal(9)]).optional(),
   memory: byteSizeSchema.optional(),

@@ -100,6 +100,24 @@ for (const [what, world, keys, check] of storedFacts)
     assert.deepEqual(copy.differences, []);
   });
 
+const [firstBoot, secondBoot] = ['11111111-1111-4111-8111-111111111111', '22222222-2222-4222-8222-222222222222'];
+
+for (const [what, crashedBoots, check, evidence] of [
+  ['one crash of a watched node', [firstBoot], 'node-health', /gone down once without a shutdown, last in boot 1111/],
+  ['two crashes of a watched node', [firstBoot, secondBoot], 'failed-kernel', /gone down 2 times without a shutdown, last in boot 2222/],
+  ['a reboot that the journal does not explain', [], 'node-health', /a crash cannot be ruled out/],
+] as const)
+  test(`copies ${what}`, async () => {
+    const trials = { kernels: [{ ...failedKernel, stage: 'verified', bootId: firstBoot }], canaries: [] };
+    const { copy } = await copyWorld({
+      ...threeNodeWorld,
+      nodes: { ...threeNodeWorld.nodes, pve3: { kernel, crashedBoots } },
+      stateFiles: { 'update-trials.json': JSON.stringify(trials) },
+    });
+    assert.match(copy.findings.find((finding) => finding.check === check)?.evidence ?? 'no such finding', evidence);
+    assert.deepEqual(copy.differences, []);
+  });
+
 test('saves no password, MAC address or output of a machine, and replays with the same targets and skipped guests', async () => {
   const world = parseWorldFile(
     `
