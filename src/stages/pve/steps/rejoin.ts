@@ -20,7 +20,7 @@ import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
-import { nodeHealthQueries, readRedundancy } from '../discovery/node-health.ts';
+import { nodeHealthQueries, readRedundancy, withStorageStates } from '../discovery/node-health.ts';
 import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
 import { readCephOnceSettled, type CephReading } from './ceph-recovery.ts';
 import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
@@ -39,7 +39,7 @@ import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/acce
 import { listAcceptedIds, type AcceptableFinding } from '../../../model/run/acceptance.ts';
 import { protectReturningGuests } from '../../../gates/undrain.ts';
 import { listReturningGuests } from './returning-guests.ts';
-import { findUpgradeDamage } from './upgrade-damage.ts';
+import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts';
 import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
 
@@ -76,7 +76,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   const [reading, ha, damage] = await Promise.all([
     readNode(step, context),
     checkHaRecovery(node, context),
-    findUpgradeDamage(step, context),
+    checkWebInterface(node, context),
   ]);
   const { verdict, clusterView, ceph } = reading;
   // Waiting does not make kernel errors go away, so they are judged last, unless they can be accepted by id.
@@ -90,7 +90,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     ...[...ha.problems, ...ceph.problems].map((headline) => ({ headline })),
     ...damage.problems,
   ];
-  // The same problem may be seen from two sides, such as a storage by its node and by the cluster.
+  // The same problem may be seen from two sides, such as a query that has failed for both.
   const found = [...worse.filter(({ area }) => area !== 'storage'), ...others].filter(
     (problem, index, all) => all.findIndex(({ headline }) => headline === problem.headline) === index,
   );
@@ -266,15 +266,17 @@ async function readNode(step: WaitForNodeRecoveryStep, context: RunContext): Pro
   const { node, before, isManual = false } = step;
   const { config } = context.runtime;
   const shell = getHostShell(context, node);
-  const [now, clusterView, { daemons: cephDaemons, ...ceph }, redundancy] = await Promise.all([
+  const [now, clusterView, { daemons: cephDaemons, ...ceph }, redundancy, ownStorages = knownValue(new Map())] = await Promise.all([
     runQueries(shell, { ...nodeHealthQueries, audit: dpkgAuditQuery, quorum: quorumQuery, pmxcfs: pmxcfsWritableQuery }),
     checkClusterView(step, context),
     readCephAfterTurn(step, context),
     readRedundancy(shell, before, config),
+    readStoragesAfterUpgrade(node, context),
   ]);
   const { temporaryChanges, acceptedKernelErrors } = context.state();
   const isStandalone = context.getClusterState().membership.kind === 'lone';
   const storages = before.storages.filter((storage) => !clusterView.unreachableStorages.includes(storage));
+  const broadcastStorages = mapQueryResult(clusterView.resources, (resources) => resources.storages);
   const verdict = judgeNodeHealth({
     node,
     moment: isManual ? 'undrain' : 'rejoin',
@@ -282,7 +284,7 @@ async function readNode(step: WaitForNodeRecoveryStep, context: RunContext): Pro
     observed: {
       host: knownValue({ ...now, ...redundancy }),
       membership: isStandalone ? 'standalone' : 'member',
-      storages: mapQueryResult(clusterView.resources, (resources) => resources.storages),
+      storages: ownStorages.known ? withStorageStates(broadcastStorages, ownStorages.value) : ownStorages,
       ceph: ceph.facts,
     },
     config,

@@ -3,8 +3,10 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import { storageStatesQuery } from '../../../clients/proxmox/storage-status.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import type { RecoveryProblem } from '../../../gates/acceptance.ts';
-import { buildNodeStepId, type WaitForNodeRecoveryStep } from '../../../model/plan/step.ts';
+import { buildNodeStepId } from '../../../model/plan/step.ts';
+import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { scriptSyntaxErrorQuery, webInterfaceScripts } from '../clients/web-interface.ts';
+import type { StorageStatesByNode } from '../discovery/node-health.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -21,29 +23,24 @@ export interface UpgradeDamage {
   readonly advice?: string;
 }
 
-export async function findUpgradeDamage(step: WaitForNodeRecoveryStep, context: RunContext): Promise<UpgradeDamage> {
-  const { steps } = context.state();
-  const upgrade = steps.get(buildNodeStepId(step.node, 'upgrade'))?.step;
-  const packages = upgrade?.kind === 'upgrade' ? upgrade.set.changes.map(({ name }) => name) : [];
-  const mayHideLostStorage = !steps.has(buildNodeStepId(step.node, 'reboot')) && packages.some((name) => storagePackagePattern.test(name));
-  const [scripts, storages] = await Promise.all([
-    checkWebInterface(step.node, packages, context),
-    mayHideLostStorage ? listLostStorages(step, context) : [],
-  ]);
-  return { ...scripts, problems: [...storages, ...scripts.problems] };
+function listUpgradedPackages(node: string, context: RunContext): readonly string[] {
+  const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
+  return upgrade?.kind === 'upgrade' ? upgrade.set.changes.map(({ name }) => name) : [];
 }
 
-/** Without a reboot, the node's last status broadcast may be older than the upgrade, so the node itself is asked. */
-async function listLostStorages({ node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<readonly RecoveryProblem[]> {
-  const states = await tryQuery(getHostShell(context, node), storageStatesQuery);
-  if (!states.known) return [{ headline: states.why }];
-  // A storage whose plugin fails to load is missing from the list.
-  return before.storages
-    .filter((storage) => states.value.get(storage) !== 'active')
-    .map((storage) => ({ headline: `storage ${storage} is not available on ${node}`, key: { kind: 'storage', names: [storage] } }));
+/**
+ * Asks a node for its storages if it got new storage code without a reboot, because its last status broadcast may be older than that.
+ *
+ * @returns `undefined` if the cluster's status is enough.
+ */
+export async function readStoragesAfterUpgrade(node: string, context: RunContext): Promise<QueryResult<StorageStatesByNode> | undefined> {
+  const hasNewStorageCode = listUpgradedPackages(node, context).some((name) => storagePackagePattern.test(name));
+  if (!hasNewStorageCode || context.state().steps.has(buildNodeStepId(node, 'reboot'))) return undefined;
+  return mapQueryResult(await tryQuery(getHostShell(context, node), storageStatesQuery), (states) => new Map([[node, states]]));
 }
 
-async function checkWebInterface(node: string, packages: readonly string[], context: RunContext): Promise<UpgradeDamage> {
+export async function checkWebInterface(node: string, context: RunContext): Promise<UpgradeDamage> {
+  const packages = listUpgradedPackages(node, context);
   const valid = (context.perRun.validScripts ??= new Set());
   const due = webInterfaceScripts.filter((script) => packages.includes(script.package) && !valid.has(`${node}:${script.path}`));
   const results = await Promise.all(
