@@ -1,4 +1,4 @@
-intent: Guests that were shut down for a reboot must run again when a vote is missing right before it, and go down once more when the run goes on
+intent: Guests that were shut down for a reboot must run again when another node goes offline right before it, and go down once more when the run goes on
 world: three-nodes
 due: [pve2]
 guests: { 102: { config: { hostpci0: '0000:01:00.0' }, tags: [gpu] } }

@@ -1,9 +1,10 @@
-intent: Votes must be counted once more right before a reboot, as another node may have gone down since the last look
-world: three-nodes
-due: [pve3]
+intent: Votes must be counted once more right before a reboot, as one may have been lost since the cluster state was read
+world: two-nodes
+due: [pve2]
+quorum: { qdevice: {} }
 do:
-  - { when: +29s after apt upgrade begins on pve3, node: pve2, does: down }
+  - { when: pve/pve2/reboot started, qdevice: gone }
 expect:
   run: paused
   pause: reboot.unsafe
-  nodes: { pve3: { reboots: 0, packages-pending: 0 } }
+  nodes: { pve2: { reboots: 0, packages-pending: 0 } }
