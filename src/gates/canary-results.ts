@@ -2,7 +2,7 @@
 import type { CanaryFailure, CanaryRecord } from '../model/cluster/canary-record.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
-import type { GuestKind } from '../model/guests/guest.ts';
+import { isKnownToBeRunning, type GuestKind } from '../model/guests/guest.ts';
 import { isGuestRuntimePackage } from '../model/packages/guest-runtime.ts';
 import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
 import type { PackageVersion } from '../model/plan/step.ts';
@@ -18,13 +18,35 @@ export type TrialState =
 
 export function decideTrialState(kind: GuestKind, update: PackageVersion, cluster: TrialFacts): TrialState {
   const records = getCanaryRecords(cluster).filter(
-    (record) => record.kind === kind && isSameVersion({ name: record.package, version: record.version }, update),
+    (record) => !isFailedReturn(record) && record.kind === kind && isSameVersion({ name: record.package, version: record.version }, update),
   );
   const failures = records.filter((record) => record.failure !== undefined).filter((failure) => isFailureInForce(failure, cluster));
   if (failures.length > 0) return { state: 'failed', failures };
   const last = records.at(-1);
   if (last === undefined) return { state: 'untried' };
   return last.failure === undefined ? { state: 'passed' } : { state: 'suspected', failure: last };
+}
+
+export function isFailedReturn(record: CanaryRecord): record is CanaryFailure & { readonly returnedInRun: string } {
+  return record.failure !== undefined && record.returnedInRun !== undefined;
+}
+
+/**
+ * Lists the failed returns that hold an update back. One ends when its guest runs on that node after all.
+ *
+ * @param run - The current run. It pauses for its own returns, and tries them again when it is resumed.
+ */
+export function listFailedReturns(
+  update: PackageVersion,
+  cluster: TrialFacts & Pick<ClusterState, 'guests'>,
+  run: string | undefined,
+): readonly CanaryFailure[] {
+  const running = valueOrDefault(cluster.guests, []).filter(isKnownToBeRunning);
+  return getCanaryRecords(cluster)
+    .filter(isFailedReturn)
+    .filter((record) => record.returnedInRun !== run && isSameVersion({ name: record.package, version: record.version }, update))
+    .filter((record) => !running.some(({ vmid, node }) => vmid === record.vmid && node === record.node))
+    .filter((record) => isFailureInForce(record, cluster));
 }
 
 /** Damaged records count as none here, which only causes more trials. A check blocks the run for them. */

@@ -1,4 +1,4 @@
-/** What the restart of a canary guest has shown. A canary that could not be tried leaves no record. */
+/** What the restart of a canary guest, or the failed return of any guest, has shown. A canary that could not be tried leaves no record. */
 import type { GuestKind } from '../guests/guest.ts';
 
 /** The result for one version of a package. A restart that tries several packages leaves one record for each. */
@@ -15,6 +15,8 @@ interface CanaryPass {
 
 export interface CanaryFailure extends Omit<CanaryPass, 'failure'> {
   readonly failure: string;
+  /** The run in which the guest failed to return to its patched node. It is missing if the guest was restarted as a canary. */
+  readonly returnedInRun?: string | undefined;
   /** True if no run has installed this version on the node. */
   readonly isInstalledByHand?: true | undefined;
   /** All versions that the restart has tried, including this record's. The failure shows only that they do not work together. */

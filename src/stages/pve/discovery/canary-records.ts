@@ -11,6 +11,7 @@ const storedRecordSchema = z.object({
   package: nameSchema,
   version: nameSchema,
   failure: z.string().max(2000).optional(),
+  returnedInRun: nameSchema.optional(),
   isInstalledByHand: z.literal(true).optional(),
   suspects: z
     .array(z.object({ name: nameSchema, version: nameSchema }))

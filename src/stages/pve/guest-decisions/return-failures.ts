@@ -9,7 +9,7 @@ import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts, type GuestIdentity } from '../../../model/guests/guest.ts';
 import { buildNodeStepId, type MoveGuestsBackStep, type PackageVersion } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -23,6 +23,17 @@ export interface ReturnFailure extends GuestIdentity {
   readonly operation: 'start' | 'migration';
   readonly by: 'ours' | 'ha';
   readonly why: string;
+}
+
+/** The pause `return.failed`, with what later runs need to know about it. */
+export class FailedReturnError extends PauseError {
+  constructor(
+    reason: PauseReason,
+    readonly failures: readonly ReturnFailure[],
+    readonly suspects: readonly PackageVersion[],
+  ) {
+    super('return.failed', reason);
+  }
 }
 
 /** One guest may have a problem of its own, but a second one points to the node. */
@@ -158,7 +169,7 @@ function createPause(node: string, failures: readonly ReturnFailure[], nextNode:
   const causes = failures.map(({ vmid, title, why, by }) => `${title}: ${why}${formatLogHint(situation, vmid, by)}`);
   const updates = listSuspectUpdates(node, failures, situation.run);
   const id = getAcceptanceIdOfReturn(node);
-  return new PauseError('return.failed', {
+  const reason = {
     headline: nextNode === undefined ? problem : `${problem}, and ${nextNode} would get the same packages`,
     evidence: [...causes, ...(updates.length === 0 ? [] : [`suspect packages: ${formatPackageVersions(updates)}`])].join('; '),
     advice: [
@@ -167,7 +178,8 @@ function createPause(node: string, failures: readonly ReturnFailure[], nextNode:
       ...(updates.length === 0 ? [] : [formatPackageRollbackAdvice(node, updates)]),
     ].join('; '),
     acceptable: [{ id, subject: node, headline: problem }],
-  });
+  };
+  return new FailedReturnError(reason, failures, updates);
 }
 
 function listSuspectUpdates(node: string, failures: readonly ReturnFailure[], { steps }: RunState): readonly PackageVersion[] {

@@ -35,6 +35,8 @@ import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { learnFromCanaryPause } from '../steps/canary-pauses.ts';
 import { addGuestRuntimeAdvice, blameStoppedStorageProviders } from '../steps/guest-failure-causes.ts';
 import { learnFromPause } from '../steps/kernel-records.ts';
+import { recordFailedReturn } from '../steps/return-records.ts';
+import { FailedReturnError } from '../guest-decisions/return-failures.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -110,6 +112,7 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
 async function learnFromError(error: unknown, node: string, context: RunContext): Promise<unknown> {
   if (!(error instanceof PauseError)) return error;
   if (error.code === 'canary.failed') return learnFromCanaryPause(error, node, context);
+  if (error instanceof FailedReturnError) await recordFailedReturn(error, node, context);
   const explained = await blameStoppedStorageProviders(error, node, context);
   return explained ?? addGuestRuntimeAdvice(addRepairProgress(await learnFromPause(error, node, context), context), node, context);
 }

@@ -51,6 +51,7 @@ import { assertHaReturnMayBegin } from '../steps/return-permission.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
+import { forgetFailedReturn } from '../steps/return-records.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
@@ -119,6 +120,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
+  if (context.state().returnRetriedAtMs !== undefined) await forgetFailedReturn(node, context);
   await recordTogether(recordEndOfKernelTrial(node, context), context.record(done));
 }
 
