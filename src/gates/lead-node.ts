@@ -1,7 +1,6 @@
 /**
  * Decides which kernels have proved themselves on the lead node. Some faults show only after days under load, so the other nodes take a
- * kernel only after the lead node has run that version for `lead_days` without a reboot or new kernel errors. Any other damage that a run's
- * kernel does to it is found by the verdict on its health, as on every node, and stops even a kernel that has passed.
+ * kernel only after the lead node has run that version for `lead_days` without a reboot, and while the verdict on its health finds nothing.
  */
 import assert from 'node:assert/strict';
 import {
@@ -13,7 +12,6 @@ import {
   type LeadNodeStatus,
   type LeadNodeTrial,
 } from '../model/cluster/kernel-waits.ts';
-import { listNewKernelErrors } from '../model/cluster/kernel-messages.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { PackageChange, WithheldVersion } from '../model/packages/package-set.ts';
 import { compareVersions } from '../model/packages/version.ts';
@@ -26,7 +24,7 @@ export interface LeadNodeObservation {
   readonly bootId: string;
   /** Nobody can set the uptime, so a change of the clock does not shorten a trial. */
   readonly uptimeMs: number;
-  readonly errors: readonly string[];
+  readonly hasKernelErrors: boolean;
   /** True if another node has neither this kernel nor a later one. */
   readonly isAwaited: boolean;
 }
@@ -38,40 +36,35 @@ export interface LeadNodeRecord {
   /** The uptime at which the trial began. */
   readonly startUptimeMs: number;
   readonly hasRebooted: boolean;
-  /** The errors that are not held against a kernel. */
-  readonly knownErrors: readonly string[];
-  /** The other errors that this kernel has logged, in any boot. */
+  /** The new errors that the verdict has found with this kernel, in any boot. */
   readonly newErrors: readonly string[];
-  /** The most whole days that each recent kernel has run without a reboot or new errors, oldest kernel first. */
+  /** Those of the kernels before it, which the other nodes have never got. */
+  readonly earlierErrors: readonly string[];
+  /** The most whole days that each recent kernel has run without a reboot or damage, oldest kernel first. */
   readonly cleanRuns: readonly { readonly kernel: string; readonly days: number }[];
 }
 
 const dayMs = 86_400_000;
-/** A run judges the errors of a boot when the node rejoins, and pauses for them. The trial is about what comes later. */
-const settlingMs = 10 * 60_000;
 const maxErrors = 500;
 const maxCleanRuns = 10;
 
 export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, observed: LeadNodeObservation): LeadNodeRecord {
-  const { kernel, bootId, uptimeMs, errors, isAwaited } = observed;
+  const { kernel, bootId, uptimeMs, hasKernelErrors } = observed;
   // Without a record, errors cannot be told from those of earlier kernels, so the trial of a kernel that has any begins now.
   const earlier = previous ?? {
     kernel,
     bootId,
-    startUptimeMs: errors.length === 0 ? 0 : uptimeMs,
+    startUptimeMs: hasKernelErrors ? uptimeMs : 0,
     hasRebooted: false,
-    knownErrors: errors,
     newErrors: [],
+    earlierErrors: [],
     cleanRuns: [],
   };
   const isSameKernel = earlier.kernel === kernel;
   const isSameBoot = earlier.bootId === bootId;
   const hasRebooted = isSameKernel && (earlier.hasRebooted || !isSameBoot);
-  const suspicious = [...(isSameKernel ? earlier.newErrors : []), ...errors];
-  // Once every node has this kernel, its errors are no reason to withhold the next one.
-  const accepted = !isAwaited || (uptimeMs < settlingMs && !hasRebooted) ? suspicious : [];
-  const knownErrors = [...new Set([...earlier.knownErrors, ...accepted])];
-  const newErrors = listNewKernelErrors(knownErrors, [...new Set(suspicious)]);
+  const newErrors = isSameKernel ? earlier.newErrors : [];
+  const earlierErrors = [...new Set([...earlier.earlierErrors, ...(isSameKernel ? [] : earlier.newErrors)])];
   const startUptimeMs = isSameBoot ? Math.min(earlier.startUptimeMs, uptimeMs) : 0;
   const days = Math.max(Math.floor((uptimeMs - startUptimeMs) / dayMs), findCleanDays(earlier, kernel));
   return {
@@ -79,11 +72,8 @@ export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, obse
     bootId,
     startUptimeMs,
     hasRebooted,
-    knownErrors: [
-      ...knownErrors.filter((error) => !errors.includes(error)).slice(-maxErrors),
-      ...knownErrors.filter((error) => errors.includes(error)),
-    ],
-    newErrors: newErrors.slice(0, maxErrors),
+    newErrors,
+    earlierErrors: earlierErrors.slice(-maxErrors),
     // A lead node that has gone back to an older kernel no longer vouches for the later ones.
     cleanRuns: [
       ...earlier.cleanRuns.filter((run) => compareVersions(run.kernel, kernel) < 0).slice(-maxCleanRuns),
@@ -96,18 +86,29 @@ function findCleanDays({ cleanRuns }: LeadNodeRecord, kernel: string): number {
   return cleanRuns.find((run) => run.kernel === kernel)?.days ?? 0;
 }
 
+/** Something other than new kernel errors that speaks against a kernel of the lead node. */
+export interface LeadNodeDamage {
+  readonly kernel: string;
+  readonly detail: string;
+  /** True if a part of the node's health could not be read. */
+  readonly isUnknown: boolean;
+}
+
 export interface LeadNodeFacts {
   readonly node: string;
   readonly leadDays: number;
   readonly observed: QueryResult<LeadNodeObservation>;
   /** The record, including `observed`. */
   readonly record: LeadNodeRecord | undefined;
+  readonly damage: readonly LeadNodeDamage[];
 }
 
 export function judgeLeadNode(facts: LeadNodeFacts, { aheadMs = 0, decided }: KernelWaitPolicy): LeadNodeStatus {
-  const { node, leadDays, observed, record } = facts;
+  const { node, leadDays, observed, record, damage } = facts;
   const trial = judgeTrial(facts, aheadMs);
-  const passed = (record?.cleanRuns ?? []).filter(({ days }) => days >= leadDays).map(({ kernel }) => kernel);
+  const passed = (record?.cleanRuns ?? [])
+    .filter(({ kernel, days }) => days >= leadDays && damage.every((one) => one.kernel !== kernel))
+    .map(({ kernel }) => kernel);
   const planned = decided?.lead;
   if (planned?.node === node) {
     // A plan gets no later kernel than it named, and loses one that has failed since or has not passed as predicted.
@@ -125,13 +126,16 @@ export function judgeLeadNode(facts: LeadNodeFacts, { aheadMs = 0, decided }: Ke
   return { trial, decision: { node, ...omitUndefined({ passedKernel, keptKernel: keepsKernel ? trial.kernel : undefined }) } };
 }
 
-function judgeTrial({ leadDays, observed, record }: LeadNodeFacts, aheadMs: number): LeadNodeTrial {
+function judgeTrial({ leadDays, observed, record, damage }: LeadNodeFacts, aheadMs: number): LeadNodeTrial {
   if (!observed.known) return { state: 'unknown', why: observed.why };
   const { kernel, uptimeMs } = observed.value;
   assert(record !== undefined, 'an observation of the lead node was not recorded');
-  if (record.newErrors.length > 0) return { state: 'failed', kernel, errors: record.newErrors };
+  const own = damage.filter((one) => one.kernel === kernel);
+  const problems = own.flatMap(({ detail, isUnknown }) => (isUnknown ? [] : [detail]));
+  if (record.newErrors.length + problems.length > 0) return { state: 'failed', kernel, errors: record.newErrors, problems };
   const ranMs = uptimeMs - record.startUptimeMs;
   const hasPassed = ranMs + aheadMs >= leadDays * dayMs || findCleanDays(record, kernel) >= leadDays;
+  if (hasPassed && own.length > 0) return { state: 'unknown', why: own.map(({ detail }) => detail).join('; ') };
   return { state: hasPassed ? 'passed' : 'running', kernel, ranMs, hasRebooted: record.hasRebooted };
 }
 

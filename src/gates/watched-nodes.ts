@@ -31,14 +31,14 @@ export function listWatchedNodes(cluster: ClusterState, config: Config, run?: st
 
 export function judgeNodeByRecord(
   node: NodeFacts,
-  record: KernelRecord,
+  record: Pick<KernelRecord, 'kernel' | 'baseline' | 'acceptedIds'> & Partial<Pick<KernelRecord, 'run'>>,
   cluster: ClusterState,
   config: Config,
   run?: string,
 ): NodeHealthVerdict {
   const verdict = judgeNodeHealth({
     node: node.name,
-    moment: record.run === run ? 'same-run' : 'later-run',
+    moment: run !== undefined && record.run === run ? 'same-run' : 'later-run',
     baseline: record.baseline ?? emptyBaseline,
     observed: observeNodeInCluster(node, cluster),
     config,
@@ -106,7 +106,7 @@ function keepOnlyBoots({ problems, warnings }: NodeHealthVerdict): NodeHealthVer
 }
 
 /** While a node starts or shuts down, what it lacks is no evidence against its kernel, and no proof of health either. */
-function doubtWhileBooting(verdict: NodeHealthVerdict, { name, host }: NodeFacts): NodeHealthVerdict {
+export function doubtWhileBooting(verdict: NodeHealthVerdict, { name, host }: NodeFacts): NodeHealthVerdict {
   if (!host.answered) return verdict;
   const { uptimeS, isShuttingDown } = host.facts;
   const isRebooting = valueOrDefault(uptimeS, Infinity) < startUpS || (isShuttingDown?.known === true && isShuttingDown.value);

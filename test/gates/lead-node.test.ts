@@ -1,38 +1,79 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { chooseLeadNodeReference, reviewLeadNodeHealth, type LeadNodeReference } from '../../src/gates/lead-node-health.ts';
 import {
   advanceLeadNodeRecord,
   hasKernelOrLater,
   judgeLeadNode,
   listLeadNodePins,
   listPartlyWithheldSeries,
+  type LeadNodeDamage,
   type LeadNodeObservation,
   type LeadNodeRecord,
 } from '../../src/gates/lead-node.ts';
 import type { KernelWaitPolicy, LeadNodeDecision } from '../../src/model/cluster/kernel-waits.ts';
+import type { HostFacts } from '../../src/model/cluster/node.ts';
+import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { buildNodeHealthBaseline } from '../../src/stages/pve/discovery/node-selectors.ts';
+import { clusterState, config, node } from '../builders.ts';
 
 const dayMs = 86_400_000;
 const [k4, k5, k6] = ['6.14.11-4-pve', '6.14.11-5-pve', '6.14.11-6-pve'];
 
-type Look = readonly [kernel: string, bootId: string, uptimeDays: number, more?: Partial<LeadNodeObservation>];
-
-function toObservation([kernel, bootId, days, more]: Look): LeadNodeObservation {
-  return { kernel, bootId, uptimeMs: days * dayMs, errors: [], isAwaited: true, ...more };
+interface Circumstances {
+  readonly errors?: readonly string[];
+  readonly isAwaited?: boolean;
+  readonly facts?: Partial<HostFacts>;
+  /** What a run has recorded about a kernel of the lead node. */
+  readonly stored?: Partial<KernelRecord>;
+  readonly isLocked?: boolean;
 }
 
-function record(looks: readonly Look[]): LeadNodeRecord | undefined {
-  return looks.reduce<LeadNodeRecord | undefined>((earlier, look) => advanceLeadNodeRecord(earlier, toObservation(look)), undefined);
+type Look = readonly [kernel: string, bootId: string, uptimeDays: number, more?: Circumstances];
+
+function toObservation([kernel, bootId, days, { errors = [], isAwaited = true } = {}]: Look): LeadNodeObservation {
+  return { kernel, bootId, uptimeMs: days * dayMs, hasKernelErrors: errors.length > 0, isAwaited };
+}
+
+interface Memory {
+  readonly record: LeadNodeRecord;
+  readonly reference: LeadNodeReference;
+  readonly damage: readonly LeadNodeDamage[];
+}
+
+function observe(earlier: Memory | undefined, look: Look, isPlanned: boolean): Memory {
+  const [kernel, bootId, days, { errors = [], isAwaited = true, facts, stored, isLocked = false } = {}] = look;
+  const services = knownValue({ pveproxy: 'active' });
+  const lead = node('pve2', { facts: { kernelErrors: knownValue(errors), uptimeS: knownValue(days * 86_400), services, ...facts } });
+  const kernels =
+    stored === undefined ? [] : [{ node: 'pve2', kernel, run: 'first', stage: 'verified', bootId, companions: [], ...stored } as const];
+  const lock = knownValue(isLocked ? { node: 'pve1', run: 'second', bootId: 'a', sinceMs: 0 } : ('free' as const));
+  const cluster = { ...clusterState({ nodes: [lead] }), lock, updateTrials: knownValue({ kernels, canaries: [] }) };
+  const present = buildNodeHealthBaseline('pve2', cluster);
+  const question = { node: lead, record: advanceLeadNodeRecord(earlier?.record, toObservation(look)), isAwaited };
+  const reference = chooseLeadNodeReference({ ...question, reference: earlier?.reference ?? { baseline: present } }, present, cluster);
+  return { reference, ...reviewLeadNodeHealth({ ...question, reference, isPlanned }, cluster, config({ kernel_errors: 'warn' })) };
+}
+
+function remember(looks: readonly Look[], isPlanned = false): Memory | undefined {
+  return looks.reduce<Memory | undefined>((earlier, look) => observe(earlier, look, isPlanned), undefined);
 }
 
 function judge(looks: readonly Look[], policy: KernelWaitPolicy = {}, isOff = false) {
   const last = looks.at(-1);
   const observed = isOff || last === undefined ? unknownValue('it is off') : knownValue(toObservation(last));
-  return judgeLeadNode({ node: 'pve2', leadDays: 5, observed, record: record(looks) }, policy);
+  const { record, damage = [] } = remember(looks, policy.decided?.lead?.node === 'pve2') ?? {};
+  return judgeLeadNode({ node: 'pve2', leadDays: 5, observed, record, damage }, policy);
 }
 
 const old: Look = [k4, 'a', 30, { isAwaited: false }];
 const hang = { errors: ['e1000e: Detected Hardware Unit Hang'] };
+const broken = { facts: { services: knownValue({ pveproxy: 'failed' }) } };
+const unreadable = { facts: { services: unknownValue('timeout') } };
+const baseline = { bootId: 'a', failedUnits: [], activeServices: ['pveproxy'], storages: [], kernelErrors: [] };
+const knowsHang = { ...hang, stored: { baseline: { ...baseline, kernelErrors: hang.errors } } };
+const failure = { cause: 'went-down', detail: 'it has stopped answering' } as const;
 const booted: Look = [k5, 'b', 0];
 const planned = (lead: Partial<LeadNodeDecision>): KernelWaitPolicy => ({ decided: { lead: { node: 'pve2', ...lead } } });
 
@@ -63,8 +104,33 @@ const rows: readonly Row[] = [
   ['the next kernel starts without the error', [old, [k5, 'b', 2, hang], [k6, 'c', 5]], 'passed', k6],
   ['the same error fails the next kernel too', [old, [k5, 'b', 2, hang], [k6, 'c', 0], [k6, 'c', 5, hang]], 'failed', k4],
   ['an error of an earlier kernel is not new', [[k4, 'a', 30, hang], booted, [k5, 'b', 5, hang]], 'passed', k5],
-  ['an error of the boot is left to the run', [old, [k5, 'b', 0.006, hang], [k5, 'b', 5, hang]], 'passed', k5],
-  ['an error after ten minutes counts', [old, [k5, 'b', 1 / 144, hang]], 'failed', k4],
+  ["an error in the run's baseline is not new", [old, [k5, 'b', 0.006, knowsHang], [k5, 'b', 5, knowsHang]], 'passed', k5],
+  ['an error that the run accepts later is forgiven', [old, [k5, 'b', 0.006, hang], [k5, 'b', 5, knowsHang]], 'passed', k5],
+  ["the run's baseline does not excuse the error of a failed kernel", [old, [k5, 'b', 2, hang], [k6, 'c', 5, knowsHang]], 'failed', k4],
+  ['an error of the boot counts if no run has accepted it', [old, [k5, 'b', 0.006, hang]], 'failed', k4],
+  ['other damage fails it', [old, [k5, 'b', 6, broken]], 'failed', k4],
+  ["the run's baseline shows damage at first sight", [[k5, 'b', 6, { ...broken, stored: { baseline } }]], 'failed'],
+  [
+    'damage that the run has accepted does not count',
+    [old, [k5, 'b', 6, { ...broken, stored: { baseline, acceptedIds: ['pve2/unit/pveproxy.service'] } }]],
+    'passed',
+    k5,
+  ],
+  ['a repair ends the damage', [old, [k5, 'b', 6, broken], [k5, 'b', 7]], 'passed', k5],
+  ['the next kernel does not release a damaging one', [old, [k5, 'b', 6], [k5, 'b', 7, broken], [k6, 'c', 1]], 'running', k4, k6],
+  ['what a run disturbs does not cost a pass', [old, [k5, 'b', 7, { ...broken, isLocked: true }], [k6, 'c', 1]], 'running', k5, k6],
+  ['damage does not count once every node has the kernel', [old, [k5, 'b', 6, { ...broken, isAwaited: false }]], 'passed', k5],
+  ['a kernel does not pass while the health is unknown', [old, [k5, 'b', 6, unreadable]], 'unknown'],
+  ['unknown health does not end a trial', [old, [k5, 'b', 2, unreadable]], 'running', k4, k5],
+  ['a recorded failure fails it', [old, [k5, 'b', 6, { stored: { failure } }]], 'failed', k4],
+  [
+    'a recorded failure takes back an earlier pass',
+    [old, [k5, 'b', 6], [k6, 'c', 1, { stored: { kernel: k5, failure } }]],
+    'running',
+    k4,
+    k6,
+  ],
+  ['a plan leaves other damage to the checks', [old, [k5, 'b', 6, broken]], 'passed', k5, undefined, planned({ passedKernel: k5 })],
   ['an error right after a further reboot counts', [old, booted, [k5, 'c', 0, hang]], 'failed', k4],
   [
     'an error is accepted once all nodes have the kernel',
@@ -134,30 +200,30 @@ test('a lead node that is off vouches for nothing, except within a run that may 
 
 test('the trial says what happened', () => {
   assert.deepEqual(judge([old, booted, [k5, 'c', 2]]).trial, { state: 'running', kernel: k5, ranMs: 172_800_000, hasRebooted: true });
-  assert.deepEqual(judge([old, [k5, 'b', 2, hang], [k5, 'b', 3, hang]]).trial, { state: 'failed', kernel: k5, ...hang });
+  assert.deepEqual(judge([old, [k5, 'b', 2, hang], [k5, 'b', 3, hang]]).trial, { state: 'failed', kernel: k5, ...hang, problems: [] });
 });
 
 test('the record has each error once, and no clean run for a kernel that has failed', () => {
   const acpi = 'ACPI Error: AE_NOT_FOUND';
   const looks: readonly Look[] = [
-    [k4, 'a', 30, { isAwaited: false }],
+    [k4, 'a', 30, { isAwaited: false, errors: [acpi] }],
     [k5, 'b', 0, { errors: [acpi] }],
     [k5, 'b', 6, { errors: [acpi] }],
     [k5, 'b', 7, { errors: [acpi, ...hang.errors] }],
   ];
-  assert.deepEqual(record(looks), {
+  assert.deepEqual(remember(looks)?.record, {
     kernel: k5,
     bootId: 'b',
     startUptimeMs: 0,
     hasRebooted: false,
-    knownErrors: [acpi],
+    earlierErrors: [],
     newErrors: ['e1000e: Detected Hardware Unit Hang'],
-    cleanRuns: [{ kernel: k4, days: 30 }],
+    cleanRuns: [{ kernel: k4, days: 0 }],
   });
 });
 
 test('an observation that was not recorded is a bug, not a verdict', () => {
-  const facts = { node: 'pve2', leadDays: 5, observed: knownValue(toObservation([k5, 'b', 6])), record: undefined };
+  const facts = { node: 'pve2', leadDays: 5, observed: knownValue(toObservation([k5, 'b', 6])), record: undefined, damage: [] };
   assert.throws(() => judgeLeadNode(facts, {}), { name: 'AssertionError', message: /not recorded/ });
 });
 
@@ -173,10 +239,18 @@ for (const [title, installed, expected] of [
 
 test('the record stays small, and never forgets an error that is still in the log', () => {
   const errors = (prefix: string) => Array.from({ length: 600 }, (_, index) => `${prefix}${index}`);
-  const looks = Array.from({ length: 20 }, (_, index): Look => [`6.14.11-${index}-pve`, `${index}`, 0, { errors: errors(`${index}:`) }]);
-  const kept = record([...looks, ['6.14.11-19-pve', '19', 1, { errors: errors('19:') }]]);
-  assert.deepEqual([kept?.knownErrors.length, kept?.newErrors.length, kept?.cleanRuns.length], [1100, 0, 11]);
-  assert.equal(record([old, [k5, 'b', 1, { errors: errors('') }]])?.newErrors.length, 500);
+  const looks = Array.from({ length: 20 }, (_, index): Look => [
+    `6.14.11-${index}-pve`,
+    `${index}`,
+    0,
+    { errors: errors(`${index}:`), isAwaited: false },
+  ]);
+  const kept = remember([...looks, ['6.14.11-19-pve', '19', 1, { errors: errors('19:') }]]);
+  assert.deepEqual(
+    [kept?.reference.baseline.kernelErrors?.length, kept?.record.newErrors.length, kept?.record.cleanRuns.length],
+    [1100, 0, 11],
+  );
+  assert.equal(remember([old, [k5, 'b', 1, { errors: errors('') }]])?.record.newErrors.length, 500);
 });
 
 const image = (release: string) => ({ name: `proxmox-kernel-${release}-signed`, to: release.replace('-pve', ''), origin: '' });

@@ -1,12 +1,14 @@
 /** Copies what earlier runs have stored and what the checks read again: rejected versions, failed kernels and the waits for new ones. */
 import type { Config } from '../../../src/config/schema.ts';
+import type { LeadNodeReference } from '../../../src/gates/lead-node-health.ts';
 import type { LeadNodeRecord } from '../../../src/gates/lead-node.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import { updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
+import { listKernelRecords, updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
+import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/node-selectors.ts';
 import type { NodeSpec, WorldSpec } from '../../world/spec.ts';
 
 type StateFile = readonly [path: string, content: object];
@@ -22,7 +24,9 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
   const records = [...trials, ...buildLeadNodeFiles(cluster, config)];
   const files = [...records, ...buildFirstSeenFiles(cluster, config)];
   // These records refer to the boot in which a kernel was tried.
-  const nodes = Object.entries(world.nodes).map(([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) }] as const);
+  const nodes = Object.entries(world.nodes).map(
+    ([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) }] as const,
+  );
   return {
     ...world,
     ...(records.length === 0 ? {} : { nodes: Object.fromEntries(nodes) }),
@@ -80,14 +84,17 @@ function buildLeadNodeFiles(cluster: ClusterState, { lead_days: days }: KernelWa
   const facts = findHostFacts(cluster, lead?.node);
   const { bootId, upForMs = 0 } = getBoot(facts);
   if (lead === undefined || trial === undefined || trial.state === 'unknown' || facts === undefined || bootId === undefined) return [];
-  const newErrors = trial.state === 'failed' ? trial.errors : [];
-  const record: LeadNodeRecord = {
+  const isRecorded = listKernelRecords(cluster).some(({ node, kernel }) => node === lead.node && kernel === trial.kernel);
+  // The cluster state has no baseline for a kernel that no run has installed, so its damage is copied as kernel errors.
+  const newErrors = trial.state === 'failed' ? [...trial.errors, ...(isRecorded || trial.errors.length > 0 ? [] : trial.problems)] : [];
+  const record: LeadNodeRecord & { readonly reference: LeadNodeReference } = {
     kernel: trial.kernel,
     bootId,
     startUptimeMs: trial.state === 'failed' ? 0 : upForMs - trial.ranMs,
     hasRebooted: trial.state !== 'failed' && trial.hasRebooted,
-    knownErrors: valueOrDefault<readonly string[], []>(facts.kernelErrors, []).filter((error) => !newErrors.includes(error)),
     newErrors,
+    earlierErrors: newErrors,
+    reference: { baseline: buildNodeHealthBaseline(lead.node, cluster) },
     cleanRuns: lead.passedKernel === undefined ? [] : [{ kernel: lead.passedKernel, days }],
   };
   return [[`lead-nodes/${lead.node}.json`, record]];

@@ -32,7 +32,8 @@ export interface KernelWaitPolicy {
 /** How the lead node is doing with the kernel that it runs. */
 export type LeadNodeTrial =
   | { readonly state: 'unknown'; readonly why: string }
-  | { readonly state: 'failed'; readonly kernel: string; readonly errors: readonly string[] }
+  /** `errors` are new kernel errors, and `problems` are any other damage. */
+  | { readonly state: 'failed'; readonly kernel: string; readonly errors: readonly string[]; readonly problems: readonly string[] }
   /** `ranMs` counts from the last boot. */
   | { readonly state: 'running' | 'passed'; readonly kernel: string; readonly ranMs: number; readonly hasRebooted: boolean };
 

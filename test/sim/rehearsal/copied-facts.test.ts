@@ -109,11 +109,14 @@ for (const [what, crashedBoots, check, evidence] of [
 ] as const)
   test(`copies ${what}`, async () => {
     const trials = { kernels: [{ ...failedKernel, stage: 'verified', bootId: firstBoot }], canaries: [] };
-    const { copy } = await copyWorld({
-      ...threeNodeWorld,
-      nodes: { ...threeNodeWorld.nodes, pve3: { kernel, crashedBoots } },
-      stateFiles: { 'update-trials.json': JSON.stringify(trials) },
-    });
+    const { copy } = await copyWorld(
+      {
+        ...threeNodeWorld,
+        nodes: { ...threeNodeWorld.nodes, pve3: { kernel, crashedBoots } },
+        stateFiles: { 'update-trials.json': JSON.stringify(trials) },
+      },
+      {},
+    );
     assert.match(copy.findings.find((finding) => finding.check === check)?.evidence ?? 'no such finding', evidence);
     assert.deepEqual(copy.differences, []);
   });

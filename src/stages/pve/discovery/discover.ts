@@ -44,7 +44,8 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { readRejections } from '../../../clients/proxmox/cluster/rejections.ts';
 import { readRecordedTrials } from './update-trials.ts';
 import { addBootFindings } from './node-health.ts';
-import { KernelWaits } from './kernel-waits.ts';
+import type { LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
+import { KernelWaits, readWithLeadNodeReview } from './kernel-waits.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
 
 /**
@@ -53,9 +54,14 @@ import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
  * @param previous An earlier cluster state of the same run. Its expensive results are reused.
  * @throws ShellError, CommandFailedError or UnparsableOutputError if the local cluster file system does not respond.
  */
-export async function discoverCluster(
+export function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config' | 'logins'>, previous?: ClusterState): Promise<ClusterState> {
+  return readWithLeadNodeReview((lead) => readCluster(runtime, previous, lead), runtime, previous);
+}
+
+async function readCluster(
   runtime: Pick<Runtime, 'ports' | 'config' | 'logins'>,
-  previous?: ClusterState,
+  previous: ClusterState | undefined,
+  lead: LeadNodeStatus | undefined,
 ): Promise<ClusterState> {
   const { shell, clock } = runtime.ports;
   const members = await readClusterMembers({ shell, host: { name: 'this node', own: true } });
@@ -70,6 +76,7 @@ export async function discoverCluster(
     listMemberHosts(members).map(({ name }) => name),
     runtime,
     previous,
+    lead,
   );
   const [{ quorum, configured }, view, tasks, ceph, { lock, resolvers }, nodes, network, alertmanager, rejections] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),

@@ -1,4 +1,5 @@
 /** Decides, during one look at the cluster, which new kernels each node has to wait for. */
+import { isDeepStrictEqual } from 'node:util';
 import { offeredVersionsQuery } from '../../../clients/apt/offered-versions.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
@@ -13,8 +14,8 @@ import { addSeriesDecisions, type KernelWaitPolicy, type LeadNodeStatus } from '
 import type { KernelFacts } from '../../../model/cluster/node.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet, WithheldVersion } from '../../../model/packages/package-set.ts';
-import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
-import { readLeadNodeStatus, type NodeBootFacts } from './lead-node.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
+import { describeSilence, predictLeadNodeStatus, reviewLeadNode, type LeadNodeContext, type NodeBootFacts } from './lead-node.ts';
 import type { KernelSeriesChange } from '../../../model/packages/kernel-series-change.ts';
 import { getLeadNode } from '../../../config/node-settings.ts';
 
@@ -41,8 +42,12 @@ export class KernelWaits {
   readonly #seriesChanges: KernelSeriesChange[] = [];
   #lead: Promise<LeadNodeStatus | undefined> | undefined;
 
-  /** @param previous - An earlier cluster state of the same run, whose decisions stay in force. */
-  constructor(nodes: readonly string[], runtime: WaitRuntime, previous: ClusterState | undefined) {
+  /**
+   * @param previous - An earlier cluster state of the same run, whose decisions stay in force.
+   * @param lead - The lead node's status, if it has already been reviewed.
+   */
+  constructor(nodes: readonly string[], runtime: WaitRuntime, previous: ClusterState | undefined, lead?: LeadNodeStatus) {
+    this.#lead = lead && Promise.resolve(lead);
     this.#runtime = runtime;
     this.#policy = continueKernelPolicy(runtime.config, previous);
     const awaitReport = (node: string) => new Promise<QueryResult<NodeBootFacts>>((resolve) => this.#reporters.set(node, resolve));
@@ -55,7 +60,7 @@ export class KernelWaits {
   }
 
   reportFailure(node: string, why: string): void {
-    this.#reporters.get(node)?.(unknownValue(`it does not answer: ${why}`));
+    this.#reporters.get(node)?.(describeSilence(why));
   }
 
   /**
@@ -100,10 +105,30 @@ export class KernelWaits {
   }
 
   async #readLead(): Promise<LeadNodeStatus | undefined> {
-    const { config, ports } = this.#runtime;
-    const node = getLeadNode(config);
-    if (node === undefined) return undefined;
-    this.#lead ??= this.#reports.then((reports) => readLeadNodeStatus(node, new Map(reports), config, this.#policy, ports.store));
+    const context = getLeadNodeContext(this.#runtime, this.#policy);
+    if (context === undefined) return undefined;
+    this.#lead ??= this.#reports.then((reports) => predictLeadNodeStatus(new Map(reports), context));
     return this.#lead;
   }
+}
+
+function getLeadNodeContext({ config, ports: { store } }: WaitRuntime, policy: KernelWaitPolicy): LeadNodeContext | undefined {
+  const node = getLeadNode(config);
+  return node === undefined ? undefined : { node, config, policy, store };
+}
+
+/**
+ * Reads the cluster and judges the lead node's health. That needs the whole state, whose pending updates depend on the lead node in turn.
+ * So the cluster is read once more if the verdict changes what the nodes may install.
+ */
+export async function readWithLeadNodeReview(
+  read: (lead?: LeadNodeStatus) => Promise<ClusterState>,
+  runtime: WaitRuntime,
+  previous: ClusterState | undefined,
+): Promise<ClusterState> {
+  const cluster = await read();
+  const context = getLeadNodeContext(runtime, continueKernelPolicy(runtime.config, previous));
+  const lead = context && (await reviewLeadNode(cluster, context));
+  if (lead === undefined) return cluster;
+  return isDeepStrictEqual(lead.decision, cluster.kernelDecisions?.lead) ? { ...cluster, leadNodeTrial: lead.trial } : read(lead);
 }

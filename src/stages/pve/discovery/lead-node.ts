@@ -3,41 +3,91 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Config } from '../../../config/schema.ts';
 import { readJsonFile } from '../../../engine/json-file.ts';
+import { chooseLeadNodeReference, reviewLeadNodeHealth } from '../../../gates/lead-node-health.ts';
 import { advanceLeadNodeRecord, hasKernelOrLater, judgeLeadNode, type LeadNodeObservation } from '../../../gates/lead-node.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { KernelWaitPolicy, LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
-import { combineQueryResults, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
 import { isNodeExcluded } from '../../../config/node-settings.ts';
+import { buildNodeHealthBaseline } from './node-selectors.ts';
+import { baselineSchema } from './update-trials.ts';
 
-const recordSchema = z.object({
+const fileSchema = z.object({
   kernel: z.string(),
   bootId: z.string(),
   startUptimeMs: z.number(),
   hasRebooted: z.boolean(),
-  knownErrors: z.array(z.string()),
   newErrors: z.array(z.string()),
+  earlierErrors: z.array(z.string()).default([]),
   cleanRuns: z.array(z.object({ kernel: z.string(), days: z.number() })),
+  /** What a kernel is compared with if no run has stored a baseline for it. */
+  reference: z.object({ baseline: baselineSchema, acceptedIds: z.array(z.string()).optional() }).optional(),
+  /** Release 0.5.0 stored only this part of a baseline. */
+  knownErrors: z.array(z.string()).optional(),
 });
 
 export type NodeBootFacts = Pick<HostFacts, 'kernel' | 'bootId' | 'uptimeS' | 'kernelErrors'>;
 type FactsByNode = ReadonlyMap<string, QueryResult<NodeBootFacts>>;
 
-/** Returns `undefined` if the run does not wait for the lead node. */
-export async function readLeadNodeStatus(
-  node: string,
-  hosts: FactsByNode,
-  config: Config,
-  policy: KernelWaitPolicy,
-  store: StateStore,
-): Promise<LeadNodeStatus | undefined> {
-  const path = `lead-nodes/${node}.json`;
-  const previous = await readJsonFile(store, path, recordSchema);
+export interface LeadNodeContext {
+  readonly node: string;
+  readonly config: Config;
+  readonly policy: KernelWaitPolicy;
+  readonly store: StateStore;
+}
+
+/**
+ * Judges the lead node by its boots alone, which are known early in a look at the cluster. It stores nothing.
+ *
+ * @returns `undefined` if the run does not wait for the lead node.
+ */
+export async function predictLeadNodeStatus(hosts: FactsByNode, context: LeadNodeContext): Promise<LeadNodeStatus | undefined> {
+  const { node, config, policy } = context;
+  const { observed, record } = await readAndAdvanceRecord(hosts, context);
+  return isSkipped(policy) ? undefined : judgeLeadNode({ node, leadDays: config.lead_days, observed, record, damage: [] }, policy);
+}
+
+/**
+ * Judges the lead node with the verdict on its health, which needs the whole cluster state, and updates its file.
+ *
+ * @returns `undefined` if the run does not wait for the lead node.
+ */
+export async function reviewLeadNode(cluster: ClusterState, context: LeadNodeContext): Promise<LeadNodeStatus | undefined> {
+  const { node, config, policy, store } = context;
+  const hosts = cluster.nodes.map(({ name, host }) => [name, host.answered ? knownValue(host.facts) : describeSilence(host.why)] as const);
+  const { stored, observed, record } = await readAndAdvanceRecord(new Map(hosts), context);
+  const facts = { node, leadDays: config.lead_days, observed };
+  if (!observed.known || record === undefined)
+    return isSkipped(policy) ? undefined : judgeLeadNode({ ...facts, record, damage: [] }, policy);
+  const present = buildNodeHealthBaseline(node, cluster);
+  const last = stored?.reference ?? { baseline: { ...present, ...omitUndefined({ kernelErrors: stored?.knownErrors }) } };
+  const question = { node: getNodeOrThrow(cluster, node), record, isAwaited: observed.value.isAwaited };
+  const reference = chooseLeadNodeReference({ ...question, reference: last }, present, cluster);
+  const review = reviewLeadNodeHealth({ ...question, reference, isPlanned: policy.decided?.lead?.node === node }, cluster, config);
+  const text = JSON.stringify({ ...review.record, reference });
+  if (!isDeepStrictEqual(JSON.parse(text), stored)) await ignoreDiskFullError(store.write(getPath(node), `${text}\n`));
+  return isSkipped(policy) ? undefined : judgeLeadNode({ ...facts, ...review }, policy);
+}
+
+export function describeSilence(why: string): QueryResult<NodeBootFacts> {
+  return unknownValue(`it does not answer: ${why}`);
+}
+
+function isSkipped({ skipsLeadNode, decided }: KernelWaitPolicy): boolean {
+  return skipsLeadNode === true && decided?.lead === undefined;
+}
+
+function getPath(node: string): string {
+  return `lead-nodes/${node}.json`;
+}
+
+async function readAndAdvanceRecord(hosts: FactsByNode, { node, config, store }: LeadNodeContext) {
+  const stored = await readJsonFile(store, getPath(node), fileSchema);
   const observed = observeLeadNode(node, hosts, config);
-  const record = observed.known ? advanceLeadNodeRecord(previous, observed.value) : previous;
-  if (!isDeepStrictEqual(record, previous)) await ignoreDiskFullError(store.write(path, `${JSON.stringify(record)}\n`));
-  if (policy.skipsLeadNode === true && policy.decided?.lead === undefined) return undefined;
-  return judgeLeadNode({ node, leadDays: config.lead_days, observed, record }, policy);
+  return { stored, observed, record: observed.known ? advanceLeadNodeRecord(stored, observed.value) : stored };
 }
 
 function observeLeadNode(node: string, hosts: FactsByNode, config: Config): QueryResult<LeadNodeObservation> {
@@ -52,7 +102,7 @@ function observeLeadNode(node: string, hosts: FactsByNode, config: Config): Quer
     kernel: facts.kernel.running,
     bootId: facts.bootId,
     uptimeMs: facts.uptimeS * 1000,
-    errors: facts.kernelErrors,
+    hasKernelErrors: facts.kernelErrors.length > 0,
     isAwaited: followers.some(([, other]) => mayLack(other, facts.kernel.running)),
   }));
 }

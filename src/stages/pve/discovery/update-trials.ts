@@ -16,7 +16,7 @@ const textSchema = z.string().max(2000);
 
 const namesSchema = z.array(z.string()).readonly();
 
-const baselineSchema = z.object({
+export const baselineSchema = z.object({
   bootId: z.string(),
   failedUnits: namesSchema,
   activeServices: namesSchema,

@@ -26,6 +26,8 @@ declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     /** The boot id of each node that this process has seen come back from its reboot. */
     bootIdsAfterReboot?: Map<string, string>;
+    /** The new kernel errors of each node that `kernel_errors: warn` has let pass after its reboot. */
+    toleratedKernelErrors?: Map<string, readonly string[]>;
     /** The nodes that have recovered, except for storages whose server or router is a stopped guest on another node. */
     nodesAwaitingStoppedGuests?: Set<string>;
   }
@@ -106,9 +108,10 @@ function addAcceptances(record: KernelRecord, context: RunContext): KernelRecord
   // A run that 0.5.0 has paused has the baseline only in its journal.
   const rejoin = state.steps.get(buildNodeStepId(record.node, 'rejoin'))?.step;
   const before = rejoin?.kind === 'rejoin' ? rejoin.before : record.baseline;
+  const tolerated = [...(record.baseline?.kernelErrors ?? []), ...(context.perRun.toleratedKernelErrors?.get(record.node) ?? [])];
   const baseline = before?.kernelErrors && {
     ...before,
-    kernelErrors: [...new Set([...before.kernelErrors, ...state.acceptedKernelErrors])],
+    kernelErrors: [...new Set([...before.kernelErrors, ...tolerated, ...state.acceptedKernelErrors])],
   };
   const ids = listAcceptedIds(state).filter((id) => id.startsWith(`${record.node}/`));
   return { ...record, baseline: baseline ?? before, acceptedIds: ids.length === 0 ? undefined : ids };

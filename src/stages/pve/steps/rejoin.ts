@@ -152,6 +152,8 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       advice,
     });
   }
+  const tolerated = verdict.warnings.flatMap(({ kernelErrors = [] }) => kernelErrors);
+  (context.perRun.toleratedKernelErrors ??= new Map()).set(node, tolerated);
   if (kernelLog?.kernelErrors === undefined) return { yes: true, ...omitUndefined({ detail: describeDifferences(verdict, accepted) }) };
   throw new PauseError('rejoin.kernel-error', {
     headline: `${node} is back, but its kernel has logged new errors`,

@@ -99,6 +99,8 @@ type KnownTrial = Exclude<LeadNodeTrial, { state: 'unknown' }>;
 
 /** Returns why time alone will not end the wait. */
 function findLeadObstacle(node: string, { kernel, hold }: HostFacts, trial: KnownTrial, neverReboots: boolean): string | undefined {
+  if (trial.state === 'failed' && trial.errors.length === 0)
+    return `${node} got worse on kernel ${trial.kernel}: ${trial.problems.join('; ')}`;
   if (trial.state === 'failed') return `${node} has logged new errors with kernel ${trial.kernel}: ${trial.errors.slice(0, 3).join('; ')}`;
   if (trial.state === 'running' && trial.hasRebooted)
     return `${node} has rebooted with kernel ${trial.kernel}, so the count began again; it has been up for ${formatDays(trial.ranMs)}`;

@@ -135,12 +135,17 @@ testFindings('lead-node', [
   ['adds that warning to the progress', leading(counting, {}, unpatched), excludedWarning, /^info pve3: pve2 waits /],
   [
     'warns of new errors, and quotes three',
-    leading({ state: 'failed', kernel: old, errors: ['a', 'b', 'c', 'd'] }),
+    leading({ state: 'failed', kernel: old, errors: ['a', 'b', 'c', 'd'], problems: [] }),
     /^warning pve3: pve2 waits .* \| pve3 has logged new errors with kernel 6\.14\.8-2-pve: a; b; c \| .*: proxroll run --now$/,
   ],
   [
+    'warns of other damage',
+    leading({ state: 'failed', kernel: old, errors: [], problems: ['a', 'b'] }),
+    /^warning pve3: pve2 waits .* \| pve3 got worse on kernel 6\.14\.8-2-pve: a; b \| .*: proxroll run --now$/,
+  ],
+  [
     'gives no time for a failed kernel',
-    leading({ state: 'failed', kernel: old, errors: [] }, { pve3: { host: unreachable } }),
+    leading({ state: 'failed', kernel: old, errors: [], problems: ['a'] }, { pve3: { host: unreachable } }),
     /\| pve3 has run kernel 6\.14\.8-2-pve \|/,
   ],
   [
