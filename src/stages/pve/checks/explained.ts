@@ -164,9 +164,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   'lead-node': {
     means:
-      'Nodes wait with a new kernel until `lead_node` has run that version for `lead_days` without a reboot or new kernel errors. It is a warning if the lead node has rebooted or logged new errors, or if it is off, excluded, held or pinned. All other updates are installed.',
-    fix: 'Look at `journalctl --dmesg --priority=err` on the lead node. If the kernel is bad, use `proxroll rollback`. If it is fine, `proxroll run --now` installs the newest kernel on all nodes.',
-    more: 'Every reboot of the lead node restarts the count, also one for another update. While the others wait for its kernel, the lead node takes no newer one, unless it has rebooted or logged new errors. Errors of the first ten minutes are left to `kernel_errors`.',
+      'Nodes wait with a new kernel until `lead_node` has run that version for `lead_days` without a reboot and without getting worse. It is a warning if the lead node has rebooted or got worse, or if it is off, excluded, held or pinned. All other updates are installed.',
+    fix: 'Repair what the finding names, or look at `journalctl --dmesg --priority=err` on the lead node. If the kernel is bad, use `proxroll rollback`. If it is fine, `proxroll run --now` installs the newest kernel on all nodes, once you accept any `failed-kernel` finding.',
+    more: 'Every reboot of the lead node restarts the count, also one for another update. While the others wait for its kernel, the lead node takes no newer one, unless it has rebooted or got worse. New kernel errors count even with `kernel_errors: warn`, except those that the run warned about after the reboot.',
   },
   'kernel-pin': {
     means: 'The node is pinned to a kernel that is older than its newest one, so kernel updates have no effect. The node is still patched.',
@@ -254,8 +254,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
     more: "A backup is accepted if `vzdump` created it for this guest (not for an earlier guest with the same VMID) and no later backup of the guest has failed. If `backups.newest` is set, the backup must also still be listed on its storage, and an unreadable storage blocks the run. Without that setting, only the nodes' logs are read. Backups made by other programs are not detected.",
   },
   canaries: {
-    means: 'An update of QEMU, its firmware or LXC is pending, and no guest in `guests.canaries` can try it, or one has failed on it.',
-    fix: 'Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with `proxroll rollback NODE --package NAME`. To install the update anyway, accept the finding with `--accept`.',
+    means:
+      'An update of QEMU, its firmware or LXC is pending, and no guest in `guests.canaries` can try it, or one has failed on it. It is also reported if guests could not return to a node with that update, and the run was cancelled.',
+    fix: 'Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with `proxroll rollback NODE --package NAME`. If a guest could not return for another reason, migrate it to that node and start it. To install the update anyway, accept the finding with `--accept`.',
     more: 'A canary that is stopped, missing or renamed is only a warning while no such update is pending. With `return_guests: false`, a canary needs the policy `shutdown` to stay on a drained node.',
   },
   'guest-state': {
