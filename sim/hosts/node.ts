@@ -153,6 +153,8 @@ export class SimNode {
   backupTasks: readonly SimBackupTask[] = [];
   /** The journal lines of each unit. They survive restarts of the unit and reboots of the host. */
   readonly unitJournals = new Map<string, string[]>();
+  /** The journal of pve-ha-lrm, which proxroll reads by time. The times are those of the node's own clock. */
+  readonly lrmJournal: { readonly wallMs: number; readonly text: string }[] = [];
   readonly processes = new Set<RunningProcess>();
   /** The faults that affect the next boot. That boot clears them. */
   nextBoot: NextBootFaults = {};

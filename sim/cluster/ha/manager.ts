@@ -303,6 +303,8 @@ export class SimHaManager {
       if (!node.joined)
         return (
           (node.alive && this.armed(node.name)) ||
+          // The master also marks a node that has shut down cleanly as unknown (update in PVE::HA::NodeStatus).
+          (haNode.status === 'online' && haNode.lrmMode !== 'maintenance') ||
           (!haNode.shutDownCleanly && (haNode.status === 'online' || this.services.lostOn(node.name).length > 0))
         );
       if (haNode.lrmStoppedAtMs !== undefined) return false;

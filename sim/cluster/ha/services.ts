@@ -16,8 +16,6 @@ export interface HaWorld extends MigrationWorld {
 /** The default of `max_workers` in datacenter.cfg. */
 const workersPerNode = 4;
 
-const lrmUnit = 'pve-ha-lrm.service';
-
 /** These are the defaults of `max_restart` (retries on the same node) and `max_relocate` (other nodes to try). */
 const [maxRestart, maxRelocate] = [1, 1];
 
@@ -208,7 +206,7 @@ export class SimHaServices {
       service.maintenanceNode = undefined;
       if (home !== service.node) this.#send(service, home, this.#findRequest(home, 'maintenance-off'));
     } else if (!service.guest.up && service.work === 'none' && service.guest.lock === undefined && node.power === 'up') {
-      node.unitJournals.set(lrmUnit, [...(node.unitJournals.get(lrmUnit) ?? []), `starting service ${service.sid}`]);
+      node.lrmJournal.push({ wallMs: node.getWallTimeMs(this.#world.timers.now()), text: `starting service ${service.sid}` });
       this.#work(
         service,
         this.#world.guests.start(service.guest, node).then((status) => {

@@ -13,7 +13,11 @@ export function simulateJournalctl(process: SimProcess): number {
   if (process.argv.includes('--output=json')) return printBootEntries(process);
   const getOption = (name: string): string | undefined => process.argv.find((arg) => arg.startsWith(`${name}=`))?.slice(name.length + 1);
   const name = getOption('--unit') ?? '';
-  const lines = process.node.unitJournals.get(name.endsWith('.service') ? name : `${name}.service`) ?? [];
+  const sinceMs = Number(getOption('--since')?.replace('@', '') ?? 0) * 1000;
+  const lines =
+    name === 'pve-ha-lrm'
+      ? process.node.lrmJournal.flatMap(({ wallMs, text }) => (wallMs >= sinceMs ? [text] : []))
+      : (process.node.unitJournals.get(name.endsWith('.service') ? name : `${name}.service`) ?? []);
   if (lines.length === 0) process.out('-- No entries --');
   else process.out(...lines.slice(-Number(getOption('--lines') ?? lines.length)));
   return 0;
