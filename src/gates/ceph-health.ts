@@ -29,6 +29,8 @@ export interface CephJudgementRequest {
   readonly ownNoout: readonly string[];
   /** The running guests that would hang without CephFS, by their titles. */
   readonly cephFsGuests: readonly string[];
+  /** The nodes that run a kernel from a run, which other nodes do not run yet. */
+  readonly nodesWithNewKernel: readonly string[];
   /** The tasks that are running on any node of the cluster. */
   readonly tasks: readonly TaskFacts[];
   /**
@@ -70,7 +72,7 @@ export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[]
   const recovery = moment === 'last-check' && facts.isOnlyRebalancing === true ? undefined : findUncleanPlacementGroups(facts);
   const clusterProblems = [
     ...restarts,
-    ...listDownOsds(facts),
+    ...listDownOsds(facts, request.nodesWithNewKernel),
     ...listMissingManager(facts),
     ...listHealthCodeProblems(facts, request.acceptedCodes),
     ...listFlagProblems(facts, request),
@@ -168,15 +170,24 @@ function describeRestartTask({ node, user, upid }: TaskFacts): CephProblem {
 }
 
 /** An OSD that is down and out does not count, because Ceph no longer keeps data on it. */
-function listDownOsds({ osdStates, osds, osdsUp }: PresentCephFacts): readonly CephProblem[] {
+function listDownOsds(
+  { osdStates, osds, osdsUp, osdsByHost }: PresentCephFacts,
+  nodesWithNewKernel: readonly string[] = [],
+): readonly CephProblem[] {
   const down = osdStates?.flatMap(({ id, isUp, isIn }) => (isIn && !isUp ? [`osd.${id}`] : []));
   const count = down?.length ?? osds - osdsUp;
   if (count === 0) return [];
+  // After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data.
+  const suspects = nodesWithNewKernel.filter((node) => osdsByHost[node]?.some((id) => down?.includes(`osd.${id}`) ?? true));
+  const alternative =
+    suspects.length === 0
+      ? 'or mark it out if its disk has failed (ceph osd out ID)'
+      : `but mark none out, because the new kernel of ${formatList(suspects)} may be the cause`;
   return [
     {
       headline: `${pluralize(count, 'OSD')} of Ceph ${count === 1 ? 'is' : 'are'} down`,
       evidence: down === undefined ? `${osdsUp} of ${osds} are up` : formatShortList(down),
-      advice: 'start each OSD that is down, or mark it out if its disk has failed (ceph osd out ID); then wait until Ceph is clean',
+      advice: `start each OSD that is down, ${alternative}; then wait until Ceph is clean`,
       endangers: ['stop-osds'],
     },
   ];

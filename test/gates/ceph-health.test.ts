@@ -39,6 +39,7 @@ const judge = (facts: Partial<PresentCephFacts>, request: Request = {}) =>
     acceptedCodes: [],
     ownNoout: [],
     cephFsGuests: [],
+    nodesWithNewKernel: [],
     tasks: [],
     moment: 'before-node',
     ...request,
@@ -246,6 +247,12 @@ const messages: readonly (readonly [Partial<PresentCephFacts>, Request, what: st
         'start each OSD that is down, or mark it out if its disk has failed (ceph osd out ID); then wait until Ceph is clean',
       ] as const,
   ),
+  [
+    { osdStates: [osd(1, false, true)] },
+    { nodesWithNewKernel: ['pve2', 'pve3'] },
+    '1 OSD of Ceph is down',
+    'start each OSD that is down, but mark none out, because the new kernel of pve2 may be the cause; then wait until Ceph is clean',
+  ],
   [recorded('no-manager'), {}, 'Ceph has no active manager', 'on a node with a manager: systemctl restart ceph-mgr.target'],
   [rebalancing, {}, 'Ceph is rebalancing or recovering', 'no action needed; to follow the progress: ceph -s'],
   [
