@@ -245,3 +245,7 @@ export function getNodeBootId(cluster: ClusterState, name: string): string {
   const { host } = getNodeOrThrow(cluster, name);
   return host.answered && host.facts.bootId.known ? host.facts.bootId.value : 'unknown';
 }
+
+export function isHaMaintenanceRequested(node: string, { ha }: ClusterState): boolean {
+  return ha.known && ha.value.kind === 'used' && ha.value.nodes[node]?.maintenanceRequested === true;
+}

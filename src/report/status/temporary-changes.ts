@@ -77,15 +77,20 @@ function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, fr
   return to === home ? `${title} is migrating back from ${from} to ${home}` : `${title} is migrating from ${from} to ${to}`;
 }
 
+/** A change that a rollback has taken over is dated from the start of that rollback. */
+function getChangeTimeMs(change: TemporaryChange, { changedAtMs, beganAtMs }: RunState): number {
+  return changedAtMs[getTemporaryChangeId(change)] ?? beganAtMs;
+}
+
 export function formatTemporaryChanges(state: RunState, width: number): readonly string[] {
-  const { run, node, temporaryChanges, changedAtMs } = state;
+  const { run, node, temporaryChanges } = state;
   return formatTitledBlock(
     `temporary changes of run ${run} on ${node}`,
     temporaryChanges.filter(isChangeInPlace).flatMap((change) => {
       const { what, byHand } = getTemporaryChangeStatus(change, state);
       return [
         ...wrapWithIndent('  ', what, width),
-        `    since: ${formatDateTime(changedAtMs[getTemporaryChangeId(change)] ?? 0)}`,
+        `    since: ${formatDateTime(getChangeTimeMs(change, state))}`,
         ...wrapAdvice('    by hand: ', byHand, width),
       ];
     }),
@@ -93,13 +98,13 @@ export function formatTemporaryChanges(state: RunState, width: number): readonly
 }
 
 export function buildTemporaryChangesJson(state: RunState) {
-  const { run, node: by, temporaryChanges, changedAtMs } = state;
+  const { run, node: by, temporaryChanges } = state;
   return temporaryChanges.filter(isChangeInPlace).map((change) => ({
     id: getTemporaryChangeId(change),
     ...change,
     run,
     by,
-    sinceMs: changedAtMs[getTemporaryChangeId(change)],
+    sinceMs: getChangeTimeMs(change, state),
     ...getTemporaryChangeStatus(change, state),
   }));
 }

@@ -1,7 +1,7 @@
 /** Decides how each check applies to `proxroll rollback`. The bad update may have damaged the node, which must not prevent the repair. */
 import type { Config } from '../../../config/schema.ts';
 import { assessRepair } from '../../../gates/repair.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { Rollback } from '../../../model/run/rollback.ts';
 import { createPreflightContext, type FindingWithoutCheckName, type PreflightCheck, type PreflightContext } from './check-context.ts';
@@ -117,9 +117,8 @@ function isQuorate({ membership }: ClusterState): boolean {
 }
 
 /** The rollback ends the node's HA maintenance, so it must not be somebody else's. */
-function isInForeignMaintenance(node: string, { cluster: { ha }, ownedByRun }: PreflightContext): boolean {
-  const isRequested = ha.known && ha.value.kind === 'used' && ha.value.nodes[node]?.maintenanceRequested === true;
-  return isRequested && !ownedByRun.maintenance.includes(node);
+function isInForeignMaintenance(node: string, { cluster, ownedByRun }: PreflightContext): boolean {
+  return isHaMaintenanceRequested(node, cluster) && !ownedByRun.maintenance.includes(node);
 }
 
 /**

@@ -19,8 +19,8 @@ export interface NodeHold {
 }
 
 export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
-  const failedRejoin = describeFailedRejoin(node, situation.run);
-  if (failedRejoin !== undefined) return { node, why: failedRejoin, retried: [] };
+  const unfit = describeUnfitNode(node, situation.run);
+  if (unfit !== undefined) return { node, why: unfit, retried: [] };
   const failures = listBlockingFailures(node, situation);
   if (failures.length === 0) return undefined;
   // A revert step does not repeat what has failed before it began.
@@ -28,8 +28,24 @@ export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situat
   return { node, why: describeBlockingFailures(node, failures), retried: failures.map(({ vmid }) => vmid).filter(mayRetry) };
 }
 
+/** Returns the reason if the journal alone shows that the node must not get running guests. */
+export function describeUnfitNode(node: string, run: RunState): string | undefined {
+  return describeFailedRejoin(node, run) ?? describeUnfinishedRollback(node, run);
+}
+
+/** The node still runs the version that the rollback rejects. A rollback of another node that takes over has planned with this one in service. */
+function describeUnfinishedRollback(node: string, { rollback, handover, steps }: RunState): string | undefined {
+  if (rollback?.node !== node || handover !== undefined) return undefined;
+  const hasLeftBadVersion =
+    rollback.kind === 'kernel'
+      ? rollback.runsPreviousKernel === true || steps.get(buildNodeStepId(node, 'reboot'))?.status === 'done'
+      : steps.get(buildNodeStepId(node, 'upgrade'))?.status === 'done';
+  const isVerified = steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done';
+  return hasLeftBadVersion || isVerified ? undefined : `the rollback of ${node} is unfinished, so no running guest is sent there`;
+}
+
 /** Returns the reason if the run is paused because the node has not recovered from its reboot. Only a cancellation gets this far then. */
-export function describeFailedRejoin(node: string, { phase, paused, manualNode }: RunState): string | undefined {
+function describeFailedRejoin(node: string, { phase, paused, manualNode }: RunState): string | undefined {
   const hasFailed = phase === 'paused' && paused?.step === buildNodeStepId(node, 'rejoin') && paused.code.startsWith('rejoin.');
   // A manual drain is cancelled in order to get its guests back without those checks.
   return hasFailed && node !== manualNode ? `${node} has failed the checks after its reboot, so no running guest is sent there` : undefined;

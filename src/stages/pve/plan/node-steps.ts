@@ -7,7 +7,7 @@ import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
 import type { KernelTrialBoot, HostFacts } from '../../../model/cluster/node.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { emptyPackageSet, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
-import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   listFastRebootRejectionReasons,
   fastRebootLabels,
@@ -231,9 +231,9 @@ export function planStepsToRepeatOnResume(
   temporaryChanges: readonly TemporaryChange[],
   isShutdownPending: boolean,
 ): readonly Step[] {
-  const { ha, ceph } = cluster;
+  const { ceph } = cluster;
   const wasPutInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === name);
-  const isInMaintenance = ha.known && ha.value.kind === 'used' && ha.value.nodes[name]?.maintenanceRequested === true;
+  const isInMaintenance = isHaMaintenanceRequested(name, cluster);
   const why =
     wasPutInMaintenance && !isInMaintenance
       ? 'the node was taken out of HA maintenance mode, so guests may move back to it'

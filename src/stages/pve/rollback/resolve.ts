@@ -15,7 +15,7 @@ import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/step
 import { listSuspectKernels } from '../../../gates/failed-kernels.ts';
 import { listWatchedNodes } from '../../../gates/watched-nodes.ts';
 import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
@@ -64,7 +64,7 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
     );
   const skipped = findNodeSkipReason(node, config, []);
   if (skipped !== undefined) return refuse(`${name} may not be changed`, skipped.why, `${skipped.remedy ?? ''}; then: ${command}`);
-  const history = await readNodeHistory(runtime.ports.store, name);
+  const history = await readNodeHistory(runtime.ports.store, name, isHaMaintenanceRequested(name, cluster));
   const shell = { shell: runtime.ports.shell, host: buildNodeConnectionTarget(node, cluster.ownNode) };
   const named = findNamedKernel(request);
   const rollback = await (request.package === undefined || named !== undefined
@@ -172,11 +172,14 @@ async function listVersionsToReject(shell: HostShell, bad: RejectedVersion, rest
 interface NodeHistory {
   readonly ranBefore: readonly string[];
   readonly upgrades: readonly (readonly PackageChange[])[];
-  /** The run whose temporary changes the rollback takes over. It is unfinished, or was just ended for a rollback that did not begin. */
+  /**
+   * The run whose temporary changes the rollback takes over. It is unfinished, or it is the last run and has kept the node out of service:
+   * for a rollback that did not begin, or at its cancellation.
+   */
   readonly replaced?: RunState;
 }
 
-async function readNodeHistory(store: StateStore, node: string): Promise<NodeHistory> {
+async function readNodeHistory(store: StateStore, node: string, isInMaintenance: boolean): Promise<NodeHistory> {
   const ranBefore: string[] = [];
   const upgrades: (readonly PackageChange[])[] = [];
   let replaced: RunState | undefined;
@@ -184,7 +187,9 @@ async function readNodeHistory(store: StateStore, node: string): Promise<NodeHis
     const stored = await readRun(store, run);
     const state = stored.readable ? stored.state : stored.before;
     if (state === undefined) continue;
-    if (stored.readable && (!isRunOver(state) || (index === 0 && state.handedOver === node))) replaced ??= state;
+    const hasLeftMaintenance = state.temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
+    const keepsNodeOutOfService = state.handedOver === node || (isInMaintenance && hasLeftMaintenance);
+    if (stored.readable && (!isRunOver(state) || (index === 0 && keepsNodeOutOfService))) replaced ??= state;
     if (state.rollback !== undefined) continue;
     ranBefore.push(...[findBaseline(state, node)?.kernel ?? []].flat());
     const steps = state.waves.find(({ wave }) => wave === `before:${node}`)?.steps ?? [];

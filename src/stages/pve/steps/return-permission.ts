@@ -11,7 +11,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findHaNode } from '../guest-decisions/ha-evacuation.ts';
-import { describeFailedRejoin } from '../guest-decisions/return-hold.ts';
+import { describeUnfitNode } from '../guest-decisions/return-hold.ts';
 import type { Observation } from '../guest-decisions/situation.ts';
 import { findWorsenedNodePause } from './patched-nodes.ts';
 
@@ -37,13 +37,13 @@ export async function assertHaReturnMayBegin(step: Step, context: RunContext): P
 }
 
 /**
- * Keeps a node in HA maintenance when a run is cancelled after that node has failed its verification.
+ * Keeps a node in HA maintenance when a run is cancelled after that node has failed its verification, or before it is rolled back.
  *
  * @throws PauseError
  */
 export function assertNodeMayTakeHaGuests(node: string, context: RunContext): void {
   const run = context.state();
-  const why = describeFailedRejoin(node, run);
+  const why = describeUnfitNode(node, run);
   // The HA manager starts no guest on a node in maintenance.
   if (why === undefined || run.temporaryChanges.some((change) => change.kind === 'ha-stopped' && change.home === node)) return;
   throw new PauseError('rejoin.deadline', { headline: `${node} stays in HA maintenance`, evidence: why, advice: `repair ${node} first` });
