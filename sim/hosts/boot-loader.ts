@@ -1,5 +1,5 @@
 /** The boot loader of a simulated host: its persistent state and its choice of kernel. */
-import { listLoadableKernels } from './efi-partitions.ts';
+import { listLoadableKernels, nextBootPinPath, syncEfiPartitions } from './efi-partitions.ts';
 import { compareKernelsNaturally, type SimNode } from './node.ts';
 
 /** Returns the bytes of an EFI variable as efivarfs shows them, attributes first, or `undefined` if it does not exist. */
@@ -16,6 +16,18 @@ export function selectBootKernel(node: SimNode): string {
   const once = listLoadableKernels(node).find((kernel) => getBootEntryName(node, kernel) === node.onceEntry);
   if (node.loader === 'systemd-boot' || /^\/dev\/(?:sd|nvme)/.test(node.grubOn)) node.onceEntry = undefined;
   return once ?? node.nextKernel;
+}
+
+/** Writes the pins into the loader's configuration, as proxmox-boot-tool does. The pin for the next boot goes first. */
+export function applyKernelPins(node: SimNode): void {
+  const isGrub = node.spec.esps === undefined || node.loader === 'grub';
+  node.defaultKernel = node.files.get(nextBootPinPath) ?? node.pinnedKernel ?? (isGrub ? node.spec.grubDefault : undefined);
+  syncEfiPartitions(node);
+}
+
+/** Simulates proxmox-boot-cleanup.service, which runs only if the boot succeeds. */
+export function removeNextBootPin(node: SimNode): void {
+  if (node.files.delete(nextBootPinPath)) applyKernelPins(node);
 }
 
 /** Returns the name of a kernel's entry in the boot loader. */

@@ -1,6 +1,6 @@
 /** Simulates reboots and power failures of a node, from the shutdown until it has started its guests again. */
 import { interruptDpkg } from '../packages/apt-state.ts';
-import { selectBootKernel } from './boot-loader.ts';
+import { removeNextBootPin, selectBootKernel } from './boot-loader.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { findBootBlocker, isHostnameUnresolvable, findMountWithoutDisk, applyPendingNetworkConfig } from './boot-blockers.ts';
 import type { SimNode } from './node.ts';
@@ -105,6 +105,7 @@ export class BootSimulator {
     node.bootedAtMs = world.timers.now();
     node.metricsFromMs = Number.POSITIVE_INFINITY;
     node.runningKernel = kernel;
+    removeNextBootPin(node);
     if (!soft) {
       node.loadedKernel = undefined;
       node.cameByKexec = loaded !== undefined;

@@ -4,6 +4,8 @@ import { compareKernelsNaturally, defaultKernelByPveMajor, type SimNode } from '
 /** The partitions are not mounted, so no command reads this entry of the host's files. It has one kernel on each line. */
 const contentsPath = '/EFI/proxmox';
 
+export const nextBootPinPath = '/etc/kernel/next-boot-pin';
+
 type KernelState = Pick<SimNode, 'kernels' | 'runningKernel'>;
 
 /** Lists the kernels that the tool selects by itself: the running one, the two newest, and the newest of the previous series. */
@@ -22,7 +24,7 @@ export function listAutomaticKernels({ kernels, runningKernel }: KernelState): r
 export function syncEfiPartitions(node: SimNode, installing?: string): void {
   if (node.spec.esps === undefined) return;
   const manual = node.files.get('/etc/kernel/proxmox-boot-manual-kernels')?.split('\n') ?? [];
-  const selected = [...listAutomaticKernels(node), ...manual, node.pinnedKernel, installing];
+  const selected = [...listAutomaticKernels(node), ...manual, node.pinnedKernel, node.files.get(nextBootPinPath), installing];
   node.files.set(contentsPath, filterInstalled(node.kernels, selected).join('\n'));
 }
 

@@ -49,11 +49,6 @@ const manualCommands: readonly (readonly [RegExp, ManualCommand])[] = [
       return undefined;
     },
   ],
-  [
-    /^proxmox-boot-tool kernel pin (\S+) --next-boot$/,
-    ([kernel = ''], node) =>
-      node.kernels.includes(kernel) ? void (node.nextBoot = { ...node.nextBoot, fromMenu: kernel }) : 'no such kernel',
-  ],
   [/^apt-get update --allow-releaseinfo-change$/, (_, { apt }) => apt.brokenRepositories.clear()],
   [
     /^apt-mark unhold (.+)$/,

@@ -139,7 +139,8 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     // A next kernel that is installed but not the default was selected for a one-time trial boot. Resuming the run would select that kernel
     // again, so the user must cancel the run before pinning the old one.
     const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
-    const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}proxmox-boot-tool kernel pin ${running}`;
+    const pinCommand = `proxmox-boot-tool kernel pin ${running} && proxmox-boot-tool refresh`;
+    const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}${pinCommand}`;
     return [
       {
         check: 'next-boot',

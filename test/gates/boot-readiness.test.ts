@@ -125,7 +125,7 @@ const moduleCases: readonly (readonly [title: string, facts: Facts, expected: re
 for (const [title, facts, expected, options] of moduleCases) test(title, () => assert.deepEqual(summary(facts, options), expected));
 
 const alternatives =
-  '; or stay on the running kernel: proxmox-boot-tool kernel pin 6.14.11-4-pve; or, if the module is not needed: dkms remove r8168/8.055 --all';
+  '; or stay on the running kernel: proxmox-boot-tool kernel pin 6.14.11-4-pve && proxmox-boot-tool refresh; or, if the module is not needed: dkms remove r8168/8.055 --all';
 const withoutModule = 'pve2 would boot kernel 6.17.4-2-pve without the DKMS module r8168';
 const moduleFinding = (severity: 'blocker' | 'warning', seen: string, advice: string) =>
   finding('next-boot', severity, withoutModule, seen, advice).map((expected) => ({
@@ -174,7 +174,10 @@ test('warns before the upgrade that the run will pause', () => {
 
 test('advises cancelling a trial before pinning the running kernel', () => {
   const [found] = assess({ dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) }, { nextKernel: next });
-  assert.match(found?.advice ?? '', /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve;/);
+  assert.match(
+    found?.advice ?? '',
+    /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve && proxmox-boot-tool refresh;/,
+  );
 });
 
 test('announces no pause for a module that is not loaded', () => {

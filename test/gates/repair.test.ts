@@ -159,7 +159,7 @@ test('without quorum the rollback is refused, with the steps that bring the node
     [
       [
         'blocker',
-        'on pve2: proxmox-boot-tool kernel pin 1-pve --next-boot; then reboot pve2 (this stops its guests); then: proxroll rollback pve2',
+        'on pve2: proxmox-boot-tool kernel pin 1-pve --next-boot && proxmox-boot-tool refresh; then reboot pve2 (this stops its guests); then: proxroll rollback pve2',
       ],
     ],
   );

@@ -1,5 +1,6 @@
 /** Simulates `proxmox-boot-tool` with `kernel list`, `kernel pin`, `kernel unpin`, `status` and `refresh`. */
-import { listAutomaticKernels, listLoadableKernels, syncEfiPartitions } from '../../hosts/efi-partitions.ts';
+import { applyKernelPins } from '../../hosts/boot-loader.ts';
+import { listAutomaticKernels, listLoadableKernels, nextBootPinPath } from '../../hosts/efi-partitions.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateProxmoxBootTool(process: SimProcess): number {
@@ -10,8 +11,7 @@ export function simulateProxmoxBootTool(process: SimProcess): number {
       return runKernelSubcommand(process, managed);
     case 'refresh':
       // The tool does not prompt without a terminal, and its hooks do nothing without EFI partitions.
-      if (managed) node.defaultKernel = node.pinnedKernel ?? (node.loader === 'grub' ? node.spec.grubDefault : undefined);
-      syncEfiPartitions(node);
+      if (managed) applyKernelPins(node);
       process.out("Running hook script 'proxmox-auto-removal'..", "Running hook script 'zz-proxmox-boot'..");
       return 0;
     case 'status':
@@ -27,27 +27,40 @@ function runKernelSubcommand(process: SimProcess, managed: boolean): number {
     const manual = node.files.get('/etc/kernel/proxmox-boot-manual-kernels')?.trim() ?? 'None.';
     process.out('Manually selected kernels:', manual, '', 'Automatically selected kernels:', ...listAutomaticKernels(node));
     if (node.pinnedKernel !== undefined) process.out('', 'Pinned kernel:', node.pinnedKernel);
+    const nextBootPin = node.files.get(nextBootPinPath);
+    if (nextBootPin !== undefined) process.out('', 'Kernel pinned on next-boot:', nextBootPin);
     return 0;
   }
-  if (argv[2] === 'pin') {
-    const version = argv[3] ?? '';
-    if (!node.kernels.includes(version)) return process.fail(1, `E: no kernel image found in /boot for '${version}', not setting default.`);
-    node.pinnedKernel = version;
-    node.pinnedAtMs = process.world.timers.now() + node.clockOffsetMs;
-    if (managed) process.out(`Set kernel '${version}' in /etc/kernel/proxmox-boot-pin. Use the 'refresh' command to update the ESPs.`);
-    else {
-      node.defaultKernel = version;
-      process.out(`Setting '${version}' as grub default entry and running update-grub.`);
-    }
-    return 0;
-  }
+  if (argv[2] === 'pin') return pinKernel(process, managed);
   if (argv[2] !== 'unpin') return process.fail(1, 'E: unknown command');
+  node.files.delete(nextBootPinPath);
   node.pinnedKernel = undefined;
   process.out('Removed /etc/kernel/next-boot-pin.', 'Removed /etc/kernel/proxmox-boot-pin.');
   if (!managed) {
-    node.defaultKernel = node.spec.grubDefault;
+    applyKernelPins(node);
     process.out('Reset default grub entry and running update-grub.');
   }
+  return 0;
+}
+
+/** With EFI partitions, neither kind of pin has any effect before a refresh. The tool offers one only on a terminal. */
+function pinKernel(process: SimProcess, managed: boolean): number {
+  const { argv, node } = process;
+  const version = argv[3] ?? '';
+  if (!node.kernels.includes(version)) return process.fail(1, `E: no kernel image found in /boot for '${version}', not setting default.`);
+  const isForNextBoot = argv[4] === '--next-boot';
+  if (isForNextBoot) node.files.set(nextBootPinPath, version);
+  else {
+    node.pinnedKernel = version;
+    node.pinnedAtMs = process.world.timers.now() + node.clockOffsetMs;
+  }
+  const file = isForNextBoot ? nextBootPinPath : '/etc/kernel/proxmox-boot-pin';
+  if (managed) process.out(`Set kernel '${version}' in ${file}. Use the 'refresh' command to update the ESPs.`);
+  else {
+    applyKernelPins(node);
+    process.out(`Setting '${node.nextKernel}' as grub default entry and running update-grub.`);
+  }
+  if (isForNextBoot) process.out('Pinned for next boot only.');
   return 0;
 }
 

@@ -44,6 +44,6 @@ export function formatKernelPinAge({ ms, isCertain }: Age): string {
 
 export function formatUnpinAdvice(node: string, { isRollback, newest }: OutdatedKernelPin): string {
   if (isRollback === true)
-    return `proxroll rollback has set this pin, and the run that installs a kernel after ${newest} lifts it; if that kernel is fine after all, lift its rejection and run on ${node}: proxmox-boot-tool kernel unpin`;
-  return `when the newer kernel is safe, reset GRUB_DEFAULT if you have set it, and run on ${node}: proxmox-boot-tool kernel unpin`;
+    return `proxroll rollback has set this pin, and the run that installs a kernel after ${newest} lifts it; if that kernel is fine after all, lift its rejection and run on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`;
+  return `when the newer kernel is safe, reset GRUB_DEFAULT if you have set it, and run on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`;
 }

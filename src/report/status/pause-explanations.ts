@@ -117,12 +117,12 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'reboot.deadline': {
     means: 'The node has not come back from its reboot. Do not reboot any other node.',
-    fix: 'Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION`. When the node is up, resume the run; the node will not be rebooted again.',
+    fix: 'Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`. When the node is up, resume the run; the node will not be rebooted again.',
     more: 'With `new_kernel: try`, a power cycle brings the old kernel back. No other node boots the new kernel until you decide: `proxroll rollback NODE` keeps it off all nodes, and the `--accept` in the message lets them boot it.',
   },
   'reboot.old-kernel': {
     means: 'The node booted a different kernel than expected.',
-    fix: 'Check whether a kernel is pinned or an EFI partition was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: `proxmox-boot-tool kernel pin VERSION`.',
+    fix: 'Check whether a kernel is pinned or an EFI partition was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: `proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`.',
     more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, run `proxroll cancel`. To use the new one, select it in the boot menu of the node and resume.',
   },
   'node.drained': {

@@ -48,7 +48,7 @@ function describeOldKernel({ expected, pinned }: KernelFacts): ReleaseProblem {
     headline: 'the next boot would use a kernel of Proxmox VE 8',
     evidence: `${expected} is ${pinned ? 'pinned' : 'the newest kernel in /boot'}`,
     advice: pinned
-      ? 'proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub'
+      ? 'proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or reset GRUB_DEFAULT in /etc/default/grub'
       : 'apt-get install proxmox-default-kernel',
     key: { kind: 'old-kernel', names: [expected] },
   };

@@ -25,7 +25,11 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
   const movedTo = rollbackPin?.isMoved === true ? rollbackPin.kernel : undefined;
   const installed = kernel.installed.filter((release) => /-pve$/.test(release) && compareVersions(release, movedTo ?? release) <= 0);
   if (!/-pve$/.test(running))
-    return refuse(`${node} does not run a kernel from Proxmox`, `it runs ${running}`, `on ${node}: proxmox-boot-tool kernel pin VERSION`);
+    return refuse(
+      `${node} does not run a kernel from Proxmox`,
+      `it runs ${running}`,
+      `on ${node}: proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`,
+    );
   const isRepeated = named === undefined ? movedTo === undefined : named === rollbackPin?.badKernel;
   if (rollbackPin !== undefined && isRepeated && !rejected.includes(rollbackPin.kernel)) {
     // Repeating the command completes a rollback that was cancelled before the reboot, but never goes back further by accident.
@@ -55,7 +59,7 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
   return refuse(
     `someone has pinned a kernel on ${node}, and proxroll never changes such a pin`,
     `${expected} is pinned, and the rollback would return to ${to}`,
-    `on ${node}: proxmox-boot-tool kernel unpin, or reset GRUB_DEFAULT in /etc/default/grub; then: ${command}`,
+    `on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or reset GRUB_DEFAULT in /etc/default/grub; then: ${command}`,
   );
 }
 

@@ -106,7 +106,7 @@ async function beginTrial(node: string, trial: KernelTrialBoot, bootId: string, 
     throw new PauseError('trial.failed', {
       headline: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
       evidence: `${pin.kernel} is pinned`,
-      advice: `on ${node}: proxmox-boot-tool kernel unpin, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
+      advice: `on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
     });
   }
   if (pin.owner === 'nobody' || active?.pinnedAtMs === undefined) {

@@ -117,7 +117,7 @@ async function isPinOwnOrThrow({ node, kernel }: PinKernelStep, pins: KernelPins
   throw new PauseError('rollback.failed', {
     headline: `someone has pinned another kernel on ${node} since the rollback was planned`,
     evidence: `${foreign} is pinned`,
-    advice: `to keep that pin: proxroll cancel; or on ${node}: proxmox-boot-tool kernel unpin; then: proxroll resume`,
+    advice: `to keep that pin: proxroll cancel; or on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh; then: proxroll resume`,
   });
 }
 

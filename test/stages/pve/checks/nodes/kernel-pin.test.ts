@@ -16,7 +16,7 @@ testFindings('kernel-pin', [
   [
     'warns of a pin that keeps a pending kernel from booting',
     pinned,
-    /^warning pve2: pve2 is pinned to kernel 6\.14\.8-2-pve, so it does not boot 6\.14\.11-1-pve \|.* proxmox-boot-tool kernel unpin$/,
+    /^warning pve2: pve2 is pinned to kernel 6\.14\.8-2-pve, so it does not boot 6\.14\.11-1-pve \|.* proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh$/,
   ],
   ['warns only at the start', { ...pinned, scope: beforeNodeScope('pve2') }],
   ['accepts the pin of a trial boot', during({ kind: 'noout', node: 'pve2' }, trial)],
