@@ -23,6 +23,7 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],
+    'gates/guest-failures': ['test/gates/guest-failures.test.ts'],
     'gates/lead-node-health': ['test/gates/lead-node.test.ts'],
     'gates/node-health/cluster-areas': [nodeHealthTable],
     'gates/node-health/disk-areas': [nodeHealthTable],

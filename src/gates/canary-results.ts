@@ -1,8 +1,8 @@
 /** Decides what the recorded restarts of canaries say about an update of QEMU or LXC. */
-import type { CanaryFailure, CanaryRecord } from '../model/cluster/canary-record.ts';
+import type { CanaryFailure, CanaryRecord, FailedReturn } from '../model/cluster/canary-record.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
-import { isKnownToBeRunning, type GuestKind } from '../model/guests/guest.ts';
+import type { GuestKind } from '../model/guests/guest.ts';
 import { isGuestRuntimePackage } from '../model/packages/guest-runtime.ts';
 import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
 import type { PackageVersion } from '../model/plan/step.ts';
@@ -27,26 +27,8 @@ export function decideTrialState(kind: GuestKind, update: PackageVersion, cluste
   return last.failure === undefined ? { state: 'passed' } : { state: 'suspected', failure: last };
 }
 
-export function isFailedReturn(record: CanaryRecord): record is CanaryFailure & { readonly returnedInRun: string } {
+export function isFailedReturn(record: CanaryRecord): record is FailedReturn {
   return record.failure !== undefined && record.returnedInRun !== undefined;
-}
-
-/**
- * Lists the failed returns that hold an update back. One ends when its guest runs on that node after all.
- *
- * @param run - The current run. It pauses for its own returns, and tries them again when it is resumed.
- */
-export function listFailedReturns(
-  update: PackageVersion,
-  cluster: TrialFacts & Pick<ClusterState, 'guests'>,
-  run: string | undefined,
-): readonly CanaryFailure[] {
-  const running = valueOrDefault(cluster.guests, []).filter(isKnownToBeRunning);
-  return getCanaryRecords(cluster)
-    .filter(isFailedReturn)
-    .filter((record) => record.returnedInRun !== run && isSameVersion({ name: record.package, version: record.version }, update))
-    .filter((record) => !running.some(({ vmid, node }) => vmid === record.vmid && node === record.node))
-    .filter((record) => isFailureInForce(record, cluster));
 }
 
 /** Damaged records count as none here, which only causes more trials. A check blocks the run for them. */

@@ -4,6 +4,16 @@ import type { GuestKind } from '../guests/guest.ts';
 /** The result for one version of a package. A restart that tries several packages leaves one record for each. */
 export type CanaryRecord = CanaryPass | CanaryFailure;
 
+export type FailedReturn = CanaryFailure & { readonly returnedInRun: string };
+
+/** A guest that has failed on its patched node. */
+export interface FailedGuest {
+  readonly vmid: number;
+  readonly kind: GuestKind;
+  /** True if it was running, but did not work as before. */
+  readonly isUnresponsive?: true | undefined;
+}
+
 interface CanaryPass {
   readonly node: string;
   readonly vmid: number;
@@ -17,6 +27,7 @@ export interface CanaryFailure extends Omit<CanaryPass, 'failure'> {
   readonly failure: string;
   /** The run in which the guest failed to return to its patched node. It is missing if the guest was restarted as a canary. */
   readonly returnedInRun?: string | undefined;
+  readonly isUnresponsive?: FailedGuest['isUnresponsive'];
   /** True if no run has installed this version on the node. */
   readonly isInstalledByHand?: true | undefined;
   /** All versions that the restart has tried, including this record's. The failure shows only that they do not work together. */

@@ -1,5 +1,5 @@
 /** What runs have learned about updates on the nodes that got them first. It outlives a run, so that a cancellation forgets nothing. */
-import type { CanaryRecord } from './canary-record.ts';
+import type { CanaryRecord, FailedGuest } from './canary-record.ts';
 import type { NodeHealthBaseline } from '../plan/step.ts';
 import type { QueryResult } from '../query-result.ts';
 
@@ -19,6 +19,8 @@ export const kernelFailureCauses = ['no-return', 'fell-back', 'errors', 'unhealt
 export interface KernelFailure {
   readonly cause: (typeof kernelFailureCauses)[number];
   readonly detail: string;
+  /** The guests whose failure is the only evidence. The kernel is cleared when they work on it. */
+  readonly guests?: readonly FailedGuest[] | undefined;
 }
 
 /** A new kernel that a run has given to a node. The record is written before the kernel is installed, and again before it boots. */

@@ -96,9 +96,14 @@ export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
   readonly advice: string | ((retryCommand: string) => string);
   /** The advice without the closing instruction to resume. It is used when the advice of another pause follows. */
   readonly remedy?: string;
+  /** The VMIDs of the guests that did not start on a patched node or migrate to it. Unlike `guestsDown`, a resume accepts nothing for them. */
+  readonly failedGuests?: readonly number[];
 }
 
-export function toPauseReason({ remedy: _remedy, ...draft }: PauseReasonTemplate, retryCommand: string): PauseReason {
+export function toPauseReason(
+  { remedy: _remedy, failedGuests: _failedGuests, ...draft }: PauseReasonTemplate,
+  retryCommand: string,
+): PauseReason {
   return { ...draft, advice: typeof draft.advice === 'string' ? draft.advice : draft.advice(retryCommand) };
 }
 

@@ -177,7 +177,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
     means:
       'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, was pinned to an older kernel afterwards, or [got worse](#node-health) on it.',
     fix: 'To keep the kernel off all nodes, run `proxroll rollback NODE` for the node that failed, and for each node that has already installed it. If the kernel was not the cause, repair the node or accept the finding with `--accept`.',
-    more: 'Neither `proxroll resume` nor `proxroll cancel` decides this, and the timer never does. A later kernel is not affected. The failures are recorded in `/var/lib/proxroll/update-trials.json` on the node that runs proxroll.',
+    more: 'Neither `proxroll resume` nor `proxroll cancel` decides this, and the timer never does. A later kernel is not affected. If only guests have failed, the kernel is released when they work on that node again. The failures are recorded in `/var/lib/proxroll/update-trials.json` on the node that runs proxroll.',
   },
   'node-health': {
     means:
@@ -255,8 +255,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   canaries: {
     means:
-      'An update of QEMU, its firmware or LXC is pending, and no guest in `guests.canaries` can try it, or one has failed on it. It is also reported if guests could not return to a node with that update, and the run was cancelled.',
-    fix: 'Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with `proxroll rollback NODE --package NAME`. If a guest could not return for another reason, migrate it to that node and start it. To install the update anyway, accept the finding with `--accept`.',
+      'An update of QEMU, its firmware or LXC is pending, and no guest in `guests.canaries` can try it, or one has failed on it. It is also reported if guests have failed on a node with that update, and have not worked there since.',
+    fix: 'Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with `proxroll rollback NODE --package NAME`. If a guest has failed for another reason, migrate it to that node and start it. To install the update anyway, accept the finding with `--accept`.',
     more: 'A canary that is stopped, missing or renamed is only a warning while no such update is pending. With `return_guests: false`, a canary needs the policy `shutdown` to stay on a drained node.',
   },
   'guest-state': {

@@ -4,10 +4,11 @@ import type { CanaryRecord } from '../../../model/cluster/canary-record.ts';
 
 const nameSchema = z.string().regex(/^[\w.:+~-]{1,200}$/);
 
+export const failedGuestSchema = z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']), isUnresponsive: z.literal(true).optional() });
+
 const storedRecordSchema = z.object({
   node: nameSchema,
-  vmid: z.int(),
-  kind: z.enum(['qemu', 'lxc']),
+  ...failedGuestSchema.shape,
   package: nameSchema,
   version: nameSchema,
   failure: z.string().max(2000).optional(),

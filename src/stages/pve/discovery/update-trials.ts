@@ -1,12 +1,14 @@
 /** Reads and writes the state file that records how new kernels and canary guests have fared. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { clearFailuresOfRunningGuests } from '../../../gates/guest-failures.ts';
 import { cephDaemonTypes } from '../../../model/cluster/ceph.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { redundancySystems } from '../../../model/cluster/storage-redundancy.ts';
 import { kernelFailureCauses, noUpdateTrials, updateTrialsPath, type UpdateTrials } from '../../../model/cluster/update-trials.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StateStore } from '../../../ports/store.ts';
-import { createCanaryRecordsSchema } from './canary-records.ts';
+import { createCanaryRecordsSchema, failedGuestSchema } from './canary-records.ts';
 
 /** Older records concern versions that no repository offers any more. */
 const maxRecords = 200;
@@ -44,7 +46,9 @@ const updateTrialsSchema = z.object({
         stage: z.enum(['planned', 'rebooting', 'verified']),
         bootId: textSchema,
         companions: z.array(textSchema),
-        failure: z.object({ cause: z.enum(kernelFailureCauses), detail: textSchema }).optional(),
+        failure: z
+          .object({ cause: z.enum(kernelFailureCauses), detail: textSchema, guests: z.array(failedGuestSchema).min(1).optional() })
+          .optional(),
         baseline: baselineSchema.optional(),
         acceptedIds: namesSchema.optional(),
       }),
@@ -71,6 +75,13 @@ export async function readUpdateTrials(store: StateStore): Promise<QueryResult<U
 export async function readRecordedTrials(store: StateStore): Promise<{ readonly updateTrials?: QueryResult<UpdateTrials> }> {
   const updateTrials = await readUpdateTrials(store);
   return updateTrials.known && updateTrials.value === noUpdateTrials ? {} : { updateTrials };
+}
+
+/** Leaves out the failures of guests that now run on their node, so that every check and report agrees about them. */
+export function withoutClearedFailures(cluster: ClusterState): ClusterState {
+  const { updateTrials } = cluster;
+  if (updateTrials?.known !== true) return cluster;
+  return { ...cluster, updateTrials: knownValue(clearFailuresOfRunningGuests(updateTrials.value, cluster)) };
 }
 
 /**

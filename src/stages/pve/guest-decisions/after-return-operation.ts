@@ -51,7 +51,13 @@ function decideAfterFailure(
       const headline = `${title} was stopped while moving back to its original node and now fails to start`;
       return [
         count,
-        ...reportLostGuest(situation, vmid, { headline, evidence: `${from}: ${why}`, advice: `${remedy}, then: proxroll resume`, remedy }),
+        ...reportLostGuest(situation, vmid, {
+          headline,
+          evidence: `${from}: ${why}`,
+          advice: `${remedy}, then: proxroll resume`,
+          remedy,
+          failedGuests: [vmid],
+        }),
       ];
     }
   }

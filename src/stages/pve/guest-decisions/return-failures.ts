@@ -2,14 +2,11 @@
 import { listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
-import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
-import { listUpdates } from '../../../gates/canary-results.ts';
-import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts, type GuestIdentity } from '../../../model/guests/guest.ts';
-import { buildNodeStepId, type MoveGuestsBackStep, type PackageVersion } from '../../../model/plan/step.ts';
+import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
-import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -23,17 +20,6 @@ export interface ReturnFailure extends GuestIdentity {
   readonly operation: 'start' | 'migration';
   readonly by: 'ours' | 'ha';
   readonly why: string;
-}
-
-/** The pause `return.failed`, with what later runs need to know about it. */
-export class FailedReturnError extends PauseError {
-  constructor(
-    reason: PauseReason,
-    readonly failures: readonly ReturnFailure[],
-    readonly suspects: readonly PackageVersion[],
-  ) {
-    super('return.failed', reason);
-  }
 }
 
 /** One guest may have a problem of its own, but a second one points to the node. */
@@ -167,25 +153,14 @@ function createPause(node: string, failures: readonly ReturnFailure[], nextNode:
   const verb = operations.size > 1 ? 'start on or migrate to' : operations.has('start') ? 'start on' : 'migrate to';
   const problem = `${formatTitles(failures)} cannot ${verb} ${node}`;
   const causes = failures.map(({ vmid, title, why, by }) => `${title}: ${why}${formatLogHint(situation, vmid, by)}`);
-  const updates = listSuspectUpdates(node, failures, situation.run);
   const id = getAcceptanceIdOfReturn(node);
-  const reason = {
+  return new PauseError('return.failed', {
     headline: nextNode === undefined ? problem : `${problem}, and ${nextNode} would get the same packages`,
-    evidence: [...causes, ...(updates.length === 0 ? [] : [`suspect packages: ${formatPackageVersions(updates)}`])].join('; '),
-    advice: [
-      `fix the cause on ${node}, then: proxroll resume`,
-      `or continue although guests fail there: proxroll resume --accept ${id}`,
-      ...(updates.length === 0 ? [] : [formatPackageRollbackAdvice(node, updates)]),
-    ].join('; '),
+    evidence: causes.join('; '),
+    advice: `fix the cause on ${node}, then: proxroll resume; or continue although guests fail there: proxroll resume --accept ${id}`,
     acceptable: [{ id, subject: node, headline: problem }],
-  };
-  return new FailedReturnError(reason, failures, updates);
-}
-
-function listSuspectUpdates(node: string, failures: readonly ReturnFailure[], { steps }: RunState): readonly PackageVersion[] {
-  const upgrade = steps.get(buildNodeStepId(node, 'upgrade'));
-  if (upgrade?.status !== 'done' || upgrade.step.kind !== 'upgrade') return [];
-  return listUpdates(upgrade.step.set).filter(({ name }) => failures.some(({ kind }) => isGuestRuntimePackage(name, kind)));
+    failedGuests: failures.map(({ vmid }) => vmid),
+  });
 }
 
 function formatTitles(guests: readonly { readonly title: string }[]): string {
@@ -227,5 +202,6 @@ export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situatio
     headline: `${formatTitles(failed)} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
     evidence: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
     advice: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
+    failedGuests: failed.map(({ vmid }) => vmid),
   });
 }

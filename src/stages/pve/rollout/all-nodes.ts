@@ -32,11 +32,9 @@ import { maintainNodeManually } from './manual-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
-import { learnFromCanaryPause } from '../steps/canary-pauses.ts';
-import { addGuestRuntimeAdvice, blameStoppedStorageProviders } from '../steps/guest-failure-causes.ts';
-import { learnFromPause } from '../steps/kernel-records.ts';
-import { recordFailedReturn } from '../steps/return-records.ts';
-import { FailedReturnError } from '../guest-decisions/return-failures.ts';
+import { blameStoppedStorageProviders, blameUpdates } from '../steps/guest-failure-causes.ts';
+import { forgetFailuresOfRunningGuests } from '../steps/return-records.ts';
+import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -47,6 +45,7 @@ import { FailedReturnError } from '../guest-decisions/return-failures.ts';
 export async function prepareNodeRollout(context: RunContext, wasPaused: boolean): Promise<ClusterState> {
   const { config } = context.runtime;
   const { run, node, only, plan, approved, trigger } = context.state();
+  if (plan === undefined) await forgetFailuresOfRunningGuests(context);
   // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
   const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
@@ -96,6 +95,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   if (balancersOn().length > 0) await runParallelStepGroup('balancer-on', balancersOn, context, true);
   await restartOutdatedCephDaemons(context);
   await warnOfNodesWithBadVersion(context);
+  await reviewSuspectsAfterRollback(context);
 }
 
 /**
@@ -111,10 +111,8 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
 /** Records what a pause says about the updates that the run has installed, and adds the suspects and the way back to it. */
 async function learnFromError(error: unknown, node: string, context: RunContext): Promise<unknown> {
   if (!(error instanceof PauseError)) return error;
-  if (error.code === 'canary.failed') return learnFromCanaryPause(error, node, context);
-  if (error instanceof FailedReturnError) await recordFailedReturn(error, node, context);
   const explained = await blameStoppedStorageProviders(error, node, context);
-  return explained ?? addGuestRuntimeAdvice(addRepairProgress(await learnFromPause(error, node, context), context), node, context);
+  return explained ?? addRepairProgress(await blameUpdates(error, node, context), context);
 }
 
 /** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */

@@ -120,7 +120,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
-  if (context.state().returnRetriedAtMs !== undefined) await forgetFailedReturn(node, context);
+  if (context.state().pauses.length > 0) await forgetFailedReturn(node, context);
   await recordTogether(recordEndOfKernelTrial(node, context), context.record(done));
 }
 

@@ -4,12 +4,16 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
 import { listUpdates } from '../../../gates/canary-results.ts';
 import { guestToMachineIdentity, needsMachineForStorage } from '../../../gates/dependencies.ts';
+import type { FailedGuest } from '../../../model/cluster/canary-record.ts';
 import { formatGuestTitle, getGuestCliTool, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
+import { guestKinds, isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
+import { learnFromCanaryPause } from './canary-pauses.ts';
+import { learnFromPause } from './kernel-records.ts';
+import { readRemainingSuspects, recordFailedReturn } from './return-records.ts';
 
 /**
  * Explains a pause by the stopped guests that serve or route the storage of all its unresponsive guests. One on the patched node does not
@@ -48,21 +52,44 @@ async function listStoppedGuests(context: RunContext): Promise<readonly GuestFac
   }
 }
 
-/** Any guest that does not come back on an upgraded node casts suspicion on the packages that start it. */
-export function addGuestRuntimeAdvice(pause: PauseError, node: string, context: RunContext): PauseError {
+/**
+ * Records a pause against the updates of the node, and adds them and their rollbacks to it. If guests have failed there, the new kernel and
+ * the packages that start those guests are suspect together.
+ */
+export async function blameUpdates(pause: PauseError, node: string, context: RunContext): Promise<PauseError> {
+  if (pause.code === 'canary.failed') {
+    // A canary has its own records of packages, because the next run restarts it to try them again.
+    const tried = await learnFromCanaryPause(pause, node, context);
+    const canaries = chooseFailedGuests(tried, context);
+    return canaries.length === 0 ? tried : learnFromPause(tried, node, context, canaries);
+  }
+  const guests = chooseFailedGuests(pause, context);
+  if (guests.length === 0) return learnFromPause(pause, node, context);
+  const isAboutGuestsOnly = (pause.reason.unhealthyNodes ?? []).length === 0;
+  const { reason } = await learnFromPause(pause, node, context, isAboutGuestsOnly ? guests : undefined);
   const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'));
-  if (!['guest.lost', 'guest.unresponsive'].includes(pause.code) || upgrade?.status !== 'done' || upgrade.step.kind !== 'upgrade')
-    return pause;
-  const { guestsDown = [], evidence, advice } = pause.reason;
-  const { set } = upgrade.step;
-  const kinds = new Set(
-    valueOrDefault(context.getClusterState().guests, []).flatMap(({ vmid, kind }) => (guestsDown.includes(vmid) ? [kind] : [])),
-  );
-  const updates = listUpdates(set).filter(({ name }) => [...kinds].some((kind) => isGuestRuntimePackage(name, kind)));
-  if (updates.length === 0) return pause;
+  const updates = upgrade?.status === 'done' && upgrade.step.kind === 'upgrade' ? listUpdates(upgrade.step.set) : [];
+  await recordFailedReturn({ guests, updates, description: pause.reason.headline }, node, context);
+  // A rollback installs no update, but the node may still have the suspects of the run that it follows.
+  const earlier = context.state().rollback === undefined ? [] : await readRemainingSuspects(node, context);
+  const suspects = [...updates, ...earlier.map(({ package: name, version }) => ({ name, version }))]
+    .filter(({ name }) => guests.some(({ kind }) => isGuestRuntimePackage(name, kind)))
+    .filter((update, index, all) => all.findIndex(({ name }) => name === update.name) === index);
+  if (suspects.length === 0) return new PauseError(pause.code, reason);
   return new PauseError(pause.code, {
-    ...pause.reason,
-    evidence: `${evidence}; suspect packages: ${formatPackageVersions(updates)}`,
-    advice: `${advice}; ${formatPackageRollbackAdvice(node, updates)}`,
+    ...reason,
+    evidence: `${reason.evidence}; suspect packages: ${formatPackageVersions(suspects)}`,
+    advice: `${reason.advice}; ${formatPackageRollbackAdvice(node, suspects)}`,
+  });
+}
+
+/** The first VM and the first container stand for the others, because the number of records is limited. */
+function chooseFailedGuests({ code, draft }: PauseError, context: RunContext): readonly FailedGuest[] {
+  if (!['canary.failed', 'return.failed', 'guest.lost', 'guest.unresponsive'].includes(code)) return [];
+  const known = valueOrDefault(context.getClusterState().guests, []);
+  const vmids = [...(draft.failedGuests ?? []), ...(draft.guestsDown ?? [])];
+  return guestKinds.flatMap((kind) => {
+    const vmid = vmids.find((one) => known.some((guest) => guest.vmid === one && guest.kind === kind));
+    return vmid === undefined ? [] : [{ vmid, kind, ...(code === 'guest.unresponsive' ? { isUnresponsive: true as const } : {}) }];
   });
 }

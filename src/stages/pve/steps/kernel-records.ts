@@ -152,6 +152,7 @@ const causesAfterReboot: Partial<Record<PauseCode, KernelFailure['cause']>> = {
   'reboot.old-kernel': 'fell-back',
   'rejoin.deadline': 'unhealthy',
   'return.failed': 'unhealthy',
+  'canary.failed': 'unhealthy',
   'guest.lost': 'unhealthy',
   'guest.unresponsive': 'unhealthy',
 };
@@ -159,9 +160,15 @@ const causesAfterReboot: Partial<Record<PauseCode, KernelFailure['cause']>> = {
 /**
  * Records what a pause in a node's turn says about new kernels, on that node or on an earlier one that has gone down.
  *
+ * @param guests The guests that have failed on the node, if the pause is about nothing else.
  * @returns The pause, extended by the suspect packages and the decision that is needed.
  */
-export async function learnFromPause(pause: PauseError, node: string, context: RunContext): Promise<PauseError> {
+export async function learnFromPause(
+  pause: PauseError,
+  node: string,
+  context: RunContext,
+  guests?: KernelFailure['guests'],
+): Promise<PauseError> {
   const { config, ports } = context.runtime;
   const { steps, run } = context.state();
   const cluster = { ...context.getClusterState(), updateTrials: await readUpdateTrials(ports.store) };
@@ -180,7 +187,7 @@ export async function learnFromPause(pause: PauseError, node: string, context: R
   if (cause === undefined) return pause;
   if (pause.code === 'rejoin.deadline' && context.perRun.nodesAwaitingStoppedGuests?.has(node) === true) return pause;
   const detail = cause === 'errors' ? pause.reason.evidence : pause.reason.headline;
-  return addKernelAdvice(pause, await recordKernelFailure(node, { cause, detail }, context));
+  return addKernelAdvice(pause, await recordKernelFailure(node, { cause, detail, guests }, context));
 }
 
 /** Adds the suspect packages to a pause, and the commands that decide for or against the kernel. */

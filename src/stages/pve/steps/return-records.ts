@@ -1,21 +1,26 @@
-/** Records the packages that a failed return of guests casts doubt on, so that a cancellation does not release them to the other nodes. */
-import type { RunContext } from '../../../engine/run-context.ts';
+/** Records the packages that failed guests cast doubt on, so that no cancellation or rollback releases them to the other nodes. */
+import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { isFailedReturn } from '../../../gates/canary-results.ts';
-import type { CanaryFailure, CanaryRecord } from '../../../model/cluster/canary-record.ts';
-import { guestKinds, isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
+import { clearFailuresOfRunningGuests, listFailedReturns } from '../../../gates/guest-failures.ts';
+import type { CanaryRecord, FailedGuest, FailedReturn } from '../../../model/cluster/canary-record.ts';
+import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
+import type { PackageVersion } from '../../../model/plan/step.ts';
 import { maxReasonLength, toSingleLine } from '../../../model/text/untrusted-text.ts';
-import { changeUpdateTrials } from '../discovery/update-trials.ts';
-import type { FailedReturnError } from '../guest-decisions/return-failures.ts';
+import { changeUpdateTrials, readUpdateTrials } from '../discovery/update-trials.ts';
 
-/** The first VM and the first container stand for the others, because the number of records is limited. */
-export function recordFailedReturn({ failures, suspects: all }: FailedReturnError, node: string, context: RunContext): Promise<void> {
-  const records = guestKinds.flatMap((kind): readonly CanaryFailure[] => {
-    const first = failures.find((one) => one.kind === kind);
-    if (first === undefined) return [];
-    const suspects = all.filter(({ name }) => isGuestRuntimePackage(name, kind));
-    const failure = toSingleLine(`${first.title}: ${first.why}`, maxReasonLength);
-    const common = { node, vmid: first.vmid, kind, failure, suspects, returnedInRun: context.state().run };
-    return suspects.map(({ name, version }) => ({ ...common, package: name, version }));
+export interface GuestFailure {
+  readonly guests: readonly FailedGuest[];
+  readonly updates: readonly PackageVersion[];
+  readonly description: string;
+}
+
+export function recordFailedReturn({ guests, updates, description }: GuestFailure, node: string, context: RunContext): Promise<void> {
+  const common = { node, failure: toSingleLine(description, maxReasonLength), returnedInRun: context.state().run };
+  const records = guests.flatMap((guest): readonly FailedReturn[] => {
+    const suspects = updates.filter(({ name }) => isGuestRuntimePackage(name, guest.kind));
+    return suspects.map(({ name, version }) => ({ ...common, ...guest, suspects, package: name, version }));
   });
   return replaceRecordsOfRun(node, records, context);
 }
@@ -25,7 +30,21 @@ export function forgetFailedReturn(node: string, context: RunContext): Promise<v
   return replaceRecordsOfRun(node, [], context);
 }
 
-function replaceRecordsOfRun(node: string, records: readonly CanaryFailure[], context: RunContext): Promise<void> {
+/** Discovery leaves these failures out. Without their removal from the file, they would return when a run moves or stops the guests. */
+export function forgetFailuresOfRunningGuests(context: RunContext): Promise<void> {
+  return changeUpdateTrials(context.runtime.ports.store, (trials) => clearFailuresOfRunningGuests(trials, context.getClusterState()));
+}
+
+/** Lists the recorded failures on a node whose package has not been taken back or replaced, as far as the node can be asked. */
+export async function readRemainingSuspects(node: string, context: RunContext): Promise<readonly FailedReturn[]> {
+  const updateTrials = await readUpdateTrials(context.runtime.ports.store);
+  const records = listFailedReturns({ updateTrials }).filter((record) => record.node === node);
+  if (records.length === 0) return [];
+  const installed = await tryQuery(getHostShell(context, node), installedPackagesQuery);
+  return records.filter((record) => !installed.known || installed.value[record.package] === record.version);
+}
+
+function replaceRecordsOfRun(node: string, records: readonly FailedReturn[], context: RunContext): Promise<void> {
   const isOwn = (record: CanaryRecord) => isFailedReturn(record) && record.node === node && record.returnedInRun === context.state().run;
   return changeUpdateTrials(context.runtime.ports.store, ({ canaries }) => ({
     canaries: [...canaries.filter((record) => !isOwn(record)), ...records],

@@ -143,6 +143,7 @@ test('says how to start a lost guest', () => {
     evidence: 'pve1: oops',
     advice: 'start it manually on pve1, then: proxroll resume',
     remedy: 'start it manually on pve1',
+    failedGuests: [101],
   });
 });
 

@@ -49,7 +49,7 @@ test('after a cancellation, the timer keeps the suspect package off the other no
   assert.equal(await getVersionAfterTimer(program), '6.0.17', program.log);
   assert.match(
     program.log,
-    /guest 121 could not return to pve2, and pve3 would get the same update.*rollback pve2 --package pve-container/,
+    /guest 121 has failed on the patched node pve2, and pve3 would get the same update.*rollback pve2 --package pve-container/,
   );
   repair(program);
   await program.clock.drive(

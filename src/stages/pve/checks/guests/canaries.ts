@@ -10,7 +10,8 @@ import {
   type CanaryTrial,
   type SuspectVersion,
 } from '../../../../gates/canaries.ts';
-import { decideTrialState, filterUpdatesToTry, listFailedReturns, listUpdates } from '../../../../gates/canary-results.ts';
+import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canary-results.ts';
+import { listFailuresAgainst } from '../../../../gates/guest-failures.ts';
 import type { CanaryFailure } from '../../../../model/cluster/canary-record.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
@@ -55,20 +56,20 @@ function listTrials(context: PreflightContext): readonly CanaryTrial[] {
 
 /** A failure stands even if the guest is no longer a canary, because removing it from the list does not repair the update. */
 function describeFailures(context: PreflightContext): readonly FindingWithoutCheckName[] {
-  const listFailures = (update: PackageVersion) => [
-    ...guestKinds
+  const listFailures = (update: PackageVersion) =>
+    guestKinds
       .map((kind) => decideTrialState(kind, update, context.cluster))
-      .flatMap((one) => (one.state === 'failed' ? one.failures : [])),
-    ...listFailedReturns(update, context.cluster, context.scope.run),
-  ];
+      .flatMap((one) => (one.state === 'failed' ? one.failures : []));
   const hits = listPending(context).flatMap(({ node, set }) =>
-    listUpdates(set)
-      .flatMap(listFailures)
-      .map((record) => ({ next: node, record })),
+    [...listUpdates(set).flatMap(listFailures), ...listFailuresAgainst(set, context.cluster, context.scope.run)].map((record) => ({
+      next: node,
+      record,
+    })),
   );
   const byCanary = new Map(hits.map(({ record }) => [`${record.node}/${record.vmid}`, record]));
   return [...byCanary.values()].map(({ node, vmid, failure, returnedInRun }) => {
-    const event = returnedInRun === undefined ? `canary ${vmid} has failed on ${node}` : `guest ${vmid} could not return to ${node}`;
+    const event =
+      returnedInRun === undefined ? `canary ${vmid} has failed on ${node}` : `guest ${vmid} has failed on the patched node ${node}`;
     const own = hits.filter(({ record }) => record.node === node && record.vmid === vmid);
     const updates = [...new Set(own.map(({ record }) => record))].map(toSuspect);
     return {
