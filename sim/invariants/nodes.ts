@@ -279,6 +279,8 @@ function findUnpatchedMachine(
   history: RunHistory,
 ): string | undefined {
   const { facts, world, config } = history;
+  // A rollback reports its node as rolled back, and installs none of the pending updates.
+  const isRollback = run.some(({ event }) => event.type === 'run.began' && event.rollback !== undefined);
   for (const name of done.patched.filter(
     (candidate) => !isUnifiDeviceTitle(candidate, { config }) && !candidate.startsWith('certificate ') && !isExporterTitle(candidate),
   )) {
@@ -293,7 +295,8 @@ function findUnpatchedMachine(
       : config.upgrade === 'none'
         ? 'none'
         : readMachineUpgrade(name, history);
-    if (upgrade === 'full' && due.length > 0) return `${name} is reported as patched, but has ${due.length} packages pending`;
+    if (upgrade === 'full' && !isRollback && due.length > 0)
+      return `${name} is reported as patched, but has ${due.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||
       run.some(({ event }) => event.type === 'node.done' && event.node === name && event.left.length > 0);
