@@ -87,7 +87,13 @@ export class SimOperator {
           .flat()
           .flatMap((option) => [findRollback(option) ?? []].flat().map((rollback) => ({ problem, option, rollback }))),
       )
-      .filter(({ rollback }) => this.#options.takesRollbacks === true || context.world.node(rollback.node).kernelDamage.length > 0);
+      .filter(
+        ({ problem, rollback }) =>
+          this.#options.takesRollbacks === true ||
+          // Every operator repeats a rollback that has not reached its kernel.
+          problem.code === 'rollback.failed' ||
+          context.world.node(rollback.node).kernelDamage.length > 0,
+      );
     const offer = offers.find(({ rollback }) => rollback.package === undefined) ?? offers[0];
     if (offer !== undefined)
       this.attempts.push({ problem: offer.problem, atMs: context.world.timers.now(), followed: [offer.option.text], failures: [] });
