@@ -5,6 +5,7 @@ import { joinActions, type AdviceAction, type AdviceActions, type Situation } fr
 import { splitIntoChoices } from './advice.ts';
 import { interpretCommand } from './commands.ts';
 import { interpretProse } from './prose.ts';
+import { listRouterPolicyEdits } from './routers.ts';
 import { listSettingEdits } from './settings.ts';
 
 export interface InterpretedOption {
@@ -27,7 +28,9 @@ export function interpretAdvice(situation: Situation): readonly (readonly Interp
     return interpretInstruction(text, nodes, situation);
   };
   return splitIntoChoices(situation.problem.advice)
-    .map((choice) => choice.filter(([first = '']) => !unmetConditionPattern.test(first)))
+    .map((choice) =>
+      choice.filter(([first = '']) => !unmetConditionPattern.test(first) || listRouterPolicyEdits(first, situation).length > 0),
+    )
     .filter((choice) => choice.length > 0)
     .map((choice) => choice.map((option) => ({ text: option.join(', then '), actions: joinActions(option.map(interpret)) })));
 }
@@ -35,7 +38,7 @@ export function interpretAdvice(situation: Situation): readonly (readonly Interp
 function interpretInstruction(text: string, nodes: readonly SimNode[], situation: Situation): AdviceActions {
   const lines = listAdviceCommands(text).flatMap((command) => command.split(/ && |; /));
   const commands = lines.flatMap((line) => nodes.map((node) => interpretCommand(line, node, situation.context)));
-  const literal = [...listSettingEdits(text), ...listRetryOptions(text)];
+  const literal = [...listSettingEdits(text), ...listRouterPolicyEdits(text, situation), ...listRetryOptions(text)];
   const prose = interpretProse(text, situation);
   if (prose === 'unknown' && commands.length + literal.length === 0) return undefined;
   return joinActions([prose === 'unknown' ? [] : prose, ...commands, literal]);

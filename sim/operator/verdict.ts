@@ -2,6 +2,7 @@
 import type { World } from '../world/world.ts';
 import type { PrintedProblem } from './advice.ts';
 import type { AdviceAttempt } from './operator.ts';
+import { listSuspectedRouters } from './routers.ts';
 
 /** Reports each pause that has come back unchanged, although it began after `healedAtMs` and the operator has answered it. */
 export function listRecurringPauses(
@@ -11,18 +12,13 @@ export function listRecurringPauses(
   world?: Pick<World, 'spec'>,
 ): readonly string[] {
   const recurring = attempts.filter(({ problem, atMs }, index) => {
-    if (namesHiddenRouter(problem, world)) return false;
+    // The operator cannot rebuild the network, so a hidden router that cannot migrate remains an obstacle.
+    if (world !== undefined && listSuspectedRouters(problem.advice, world).length > 0) return false;
     const next = attempts[index + 1]?.problem ?? last[0];
     const isAfterHealing = (attempts[index - 1]?.atMs ?? 0) >= healedAtMs && atMs >= healedAtMs;
     return problem.kind === 'pause' && isAfterHealing && next !== undefined && next !== problem && isSameProblem(problem, next);
   });
   return [...new Set(recurring.map((attempt) => `the advice does not help: ${describeAttempt(attempt)}`))];
-}
-
-/** Returns true if the advice names a guest that really is a router. The operator cannot rebuild the network, so that obstacle remains. */
-function namesHiddenRouter({ advice }: PrintedProblem, world: Pick<World, 'spec'> | undefined): boolean {
-  const [, suspects = ''] = /^if (.+?) carries the cluster's traffic as a router/.exec(advice) ?? [];
-  return world?.spec.routes?.some(({ through, hidden }) => hidden === true && suspects.includes(` ${through} (`)) === true;
 }
 
 function isSameProblem(a: PrintedProblem, b: PrintedProblem): boolean {
