@@ -99,8 +99,8 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'rollback.failed': {
     means:
-      '`proxroll rollback` could not reject the bad version or pin the previous kernel, or a later run could not lift that pin. The node is still running.',
-    fix: 'Follow the advice in the pause message, then run `proxroll resume`.',
+      '`proxroll rollback` could not reject the bad version, pin the previous kernel or bring the node onto it, or a later run could not lift that pin. The node is still running.',
+    fix: 'Follow the advice in the pause message. If the node still runs the bad kernel at the end of its rollback, repeat `proxroll rollback`, because `proxroll resume` adds no reboot.',
   },
   'certificate.failed': {
     means: 'A certificate could not be renewed. Clients still receive the old certificate.',

@@ -9,7 +9,13 @@ import { describePartitionsLackingKernel } from '../../../gates/boot-readiness.t
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { findRejection } from '../../../model/packages/rejection.ts';
-import { formatRejectedVersions, type PinKernelStep, type RejectStep, type UnpinKernelStep } from '../../../model/plan/step.ts';
+import {
+  buildNodeStepId,
+  formatRejectedVersions,
+  type PinKernelStep,
+  type RejectStep,
+  type UnpinKernelStep,
+} from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { clearOneShotBootEntry } from '../clients/boot/kernel-trial.ts';
 import {
@@ -168,10 +174,13 @@ export async function assertKernelRolledBack(node: string, context: RunContext):
   if (rollback?.kind !== 'kernel') return;
   const { running, expected } = unwrapQueryResultOrThrow(getHostFacts(await waitForNodeFacts(node, context), node).kernel);
   if (running === rollback.to && expected === rollback.to) return;
+  // The node may have booted the bad kernel before the pin was written. A reboot that the plan did not show needs a new plan.
+  const lacksReboot = expected === rollback.to && context.state().steps.get(buildNodeStepId(node, 'reboot')) === undefined;
+  const retry = lacksReboot ? 'to plan its reboot' : `on ${node}: proxmox-boot-tool kernel list; to try again`;
   throw new PauseError('rollback.failed', {
     headline: `${node} is not rolled back to kernel ${rollback.to}`,
-    evidence: `it runs ${running}, and will boot ${expected}`,
-    advice: `on ${node}: proxmox-boot-tool kernel list; to try again: ${formatRollbackCommand(toRollbackRequest(rollback))}; to leave the node as it is: proxroll cancel`,
+    evidence: `it runs ${running}, and will boot ${expected}${lacksReboot ? '; this rollback was planned without a reboot' : ''}`,
+    advice: `${retry}: ${formatRollbackCommand(toRollbackRequest(rollback))}; to leave the node as it is: proxroll cancel`,
   });
 }
 

@@ -228,15 +228,23 @@ for (const [title, pve2, began] of [
     await assert.doesNotReject(harness.drive(assertKernelRolledBack('pve2', context)));
   });
 
-for (const [pve2, evidence] of [
-  [{ 'pinned-kernel': good }, 'it runs 6.17.4-2-pve, and will boot 6.14.11-4-pve'],
-  [{ kernel: good, kernels: [bad] }, 'it runs 6.14.11-4-pve, and will boot 6.17.4-2-pve'],
+for (const [pve2, evidence, advice] of [
+  [
+    { 'pinned-kernel': good },
+    'it runs 6.17.4-2-pve, and will boot 6.14.11-4-pve; this rollback was planned without a reboot',
+    /^to plan its reboot: proxroll rollback pve2;/,
+  ],
+  [
+    { kernel: good, kernels: [bad] },
+    'it runs 6.14.11-4-pve, and will boot 6.17.4-2-pve',
+    /kernel list; to try again: proxroll rollback pve2;/,
+  ],
 ] as const)
   test(`a node is not rolled back if ${evidence}`, async () => {
     const { harness, context } = await create(pve2, { rollback: ofKernel });
     const { code, reason } = await harness.driveToPause(assertKernelRolledBack('pve2', context));
     assert.deepEqual([code, reason.evidence], ['rollback.failed', evidence]);
-    assert.match(String(reason.advice), /to try again: proxroll rollback pve2;/);
+    assert.match(String(reason.advice), advice);
   });
 
 test('is not done with the pin until every EFI partition has the kernel', async () => {
