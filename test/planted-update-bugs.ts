@@ -50,6 +50,13 @@ export const plantedUpdateBugs: readonly PlantedBug[] = [
     ports: withMisread(/f77379a8490b408bbe5f6940505a777b/g, 'd93fb3c9c24d451a97cea615ce59c00b'),
   },
   {
+    invariant: 38,
+    bug: 'a kernel is forgotten when its node goes back to the previous one',
+    scenario: `${twoNodesDue}targets: [pve3]\nweeks: 2\ndo: [{ when: +2d after start, person: boots-from-menu, node: pve3, kernel: 6.14.11-4-pve }]`,
+    hours: 8 * 24,
+    ports: withoutUpdateTrials,
+  },
+  {
     invariant: 45,
     bug: 'the version of a rejection is misread',
     scenario:

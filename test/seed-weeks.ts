@@ -14,6 +14,7 @@ export type WeeksKind = 'good-kernels' | 'bad-kernel';
 
 type Action = Readonly<Record<string, unknown>>;
 
+const oldKernel = '6.14.11-4-pve';
 const kernels = ['6.14.11-5-pve', '6.14.11-6-pve'] as const;
 const weekHours = 7 * 24;
 
@@ -136,15 +137,18 @@ function drawBadWeeks(stream: RandomStream, world: WorldSpec, first: readonly st
   const symptom = { ...drawSymptom(stream, world), after: `${stream.pick([2, 11, 29, 53])}h` };
   const others = Object.keys(world.nodes).filter((node) => !first.includes(node));
   const reboots = drawHours(stream, 0, stream.int(3)).map((hour) => at(hour, { person: 'reboots-node', node: stream.pick(others) }));
+  // This happens after the symptom has appeared, and before the timer's run.
+  const retreats = stream.chance(0.3)
+    ? first.map((node, index) => at(158 + index, { person: 'boots-from-menu', node, kernel: oldKernel }))
+    : [];
+  const isOnNewKernel = (node: string) => first.includes(node) && retreats.length === 0;
   return {
     intent: 'A kernel that goes wrong days after its first run must not reach the other nodes',
     weeks: 2,
-    do: [symptom, ...reboots],
+    do: [symptom, ...reboots, ...retreats],
     expect: {
       run: lead === undefined ? 'blocked' : 'finished',
-      nodes: Object.fromEntries(
-        Object.keys(world.nodes).map((node) => [node, { kernel: first.includes(node) ? kernels[0] : '6.14.11-4-pve' }]),
-      ),
+      nodes: Object.fromEntries(Object.keys(world.nodes).map((node) => [node, { kernel: isOnNewKernel(node) ? kernels[0] : oldKernel }])),
     },
   };
 }

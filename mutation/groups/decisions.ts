@@ -27,6 +27,7 @@ export const decisionsGroup: AreaGroup = {
     'gates/lead-node-health': ['test/gates/lead-node.test.ts'],
     'gates/node-health/cluster-areas': [nodeHealthTable],
     'gates/node-health/disk-areas': [nodeHealthTable],
+    'gates/kernel-evidence': ['test/gates/kernel-evidence.test.ts'],
     'gates/node-health/kernel-areas': [nodeHealthTable],
     'gates/node-health/network-areas': [nodeHealthTable],
     'gates/node-health/question': [nodeHealthTable],

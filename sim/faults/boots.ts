@@ -10,6 +10,16 @@ export const bootFaults = {
     effect: { kind: 'shuts-down', node },
     inject: ({ world }) => world.boot.reboot(world.node(node)),
   }),
+  bootsKernelFromMenu: (node: string, kernel: string): Fault => ({
+    title: `${node} is rebooted by hand, with kernel ${kernel} chosen from the boot menu`,
+    operatorAction: 'reboots-node',
+    effect: { kind: 'shuts-down', node },
+    inject: ({ world }) => {
+      const host = world.node(node);
+      host.nextBoot = { ...host.nextBoot, fromMenu: kernel };
+      world.boot.reboot(host);
+    },
+  }),
   losePower: (nodes: readonly string[]): Fault => ({
     title: `${nodes.join(', ')} lose power for a moment`,
     inject: ({ world }) => {
@@ -30,6 +40,9 @@ const node = z.string();
 
 export const bootFaultSyntax = [
   defineFaultSyntax({ person: z.literal('reboots-node'), node }, (fields) => bootFaults.isRebooted(fields.node)),
+  defineFaultSyntax({ person: z.literal('boots-from-menu'), node, kernel: z.string() }, (fields) =>
+    bootFaults.bootsKernelFromMenu(fields.node, fields.kernel),
+  ),
   defineFaultSyntax({ 'power-cut': z.array(node).min(2) }, (fields) => bootFaults.losePower(fields['power-cut'])),
   defineFaultSyntax({ node, journal: z.literal('is-volatile') }, (fields) => bootFaults.hasVolatileJournal(fields.node)),
   defineFaultSyntax({ node, journal: z.literal('is-vacuumed') }, (fields) => bootFaults.losesJournal(fields.node)),

@@ -62,16 +62,19 @@ function isAbsent(node: string, atMs: number, { facts }: RunHistory): boolean {
   return changes.at(-1)?.event.type === 'node.left';
 }
 
-/** Within a run, every patched node counts. In a later run, a node counts if it still runs the kernel that the next one gets. */
+/** Within a run, every patched node counts. In a later run, a node counts if it was given the kernel that the next one gets. */
 function findWorsening(patched: Turn, next: Turn, history: RunHistory): string | undefined {
   const { atMs, at } = next.first.command;
   const since = history.facts.slice(patched.boot?.boot.index ?? at, at);
   const lastBoot = since.flatMap(({ event }) => (event.type === 'node.up' && event.node === patched.node ? [event] : [])).at(-1);
   const kernel = lastBoot?.kernel === patched.boot?.kernel && lastBoot?.kernel === next.boot?.kernel ? lastBoot?.kernel : undefined;
   const isChanged = patched.run.some(({ event }) => event.type === 'step.done' && event.step === `pve/${patched.node}/rejoin`);
-  if (!isChanged || (patched.run !== next.run && kernel === undefined)) return undefined;
+  if (!isChanged) return undefined;
   const accepted = history.processes.flatMap((process) => (process.atMs <= atMs ? (process.accept ?? []) : []));
   if (accepted.some((id) => id.startsWith(`${patched.node}/failed-kernel/`))) return undefined;
+  const lost = findLostEvidence(patched, next, history);
+  if (lost !== undefined) return lost;
+  if (patched.run !== next.run && kernel === undefined) return undefined;
   const damage = history.world.damage.entries.find(
     (one) =>
       one.node === patched.node &&
@@ -81,6 +84,22 @@ function findWorsening(patched: Turn, next: Turn, history: RunHistory): string |
   );
   if (damage !== undefined) return `${damage.kind} ${damage.name} was broken`;
   return kernel === undefined ? undefined : findKernelTrouble(patched.node, kernel, since, atMs, history);
+}
+
+/** A boot erases what a node could show about a kernel. That clears neither a kernel that it has left, nor errors that a run has met. */
+function findLostEvidence({ node, boot }: Turn, next: Turn, history: RunHistory): string | undefined {
+  if (boot === undefined || boot.kernel !== next.boot?.kernel) return undefined;
+  const { atMs, at } = next.first.command;
+  const starts = history.journal.filter((entry) => entry.event.type === 'run.began' && boot.boot.index < entry.at && entry.at <= at);
+  if (starts.some(({ event }) => event.type === 'run.began' && event.rollback !== undefined)) return undefined;
+  const since = history.facts.slice(boot.boot.index, at);
+  const last = since.filter(({ event }) => event.type === 'node.up' && event.node === node).at(-1);
+  const running = last?.event.type === 'node.up' && last.atMs + 2 * detectionMs <= atMs ? last.event.kernel : boot.kernel;
+  if (running.localeCompare(boot.kernel, 'en', { numeric: true }) < 0) return `it had gone back to kernel ${running}`;
+  const hadErrors = starts.some((start) =>
+    hasOpenErrors(node, boot.kernel, history.facts.slice(boot.boot.index, start.at), start.atMs, atMs, history),
+  );
+  return hadErrors ? 'its kernel had logged errors when an earlier run began' : undefined;
 }
 
 /** The update is not to blame for a part that was broken before it, or for a storage that another node has lost too. */
@@ -110,10 +129,24 @@ function findKernelTrouble(
     (boot) => boot.kernel === kernel && boot.endedAtMs !== undefined && boot.markers.at(-1) === 'journal-started',
   );
   if (Math.min(crashes.length, journaled.length) > 1) return `it had crashed ${crashes.length} times`;
-  const last = since.filter(({ event }) => (event.type === 'node.up' || event.type === 'kernel.error') && event.node === node).at(-1);
+  return hasOpenErrors(node, kernel, since, atMs, atMs, history) ? 'its kernel had logged errors' : undefined;
+}
+
+/** Returns whether the node's log had errors of that kernel at `seenAtMs`, which nobody has accepted or turned into warnings by `atMs`. */
+function hasOpenErrors(
+  node: string,
+  kernel: string,
+  since: readonly WorldLogEntry[],
+  seenAtMs: number,
+  atMs: number,
+  history: RunHistory,
+): boolean {
+  const own = since.filter(({ event }) => (event.type === 'node.up' || event.type === 'kernel.error') && event.node === node);
+  const last = own.at(-1);
+  const running = own.flatMap(({ event }) => (event.type === 'node.up' ? [event.kernel] : [])).at(-1);
   const isAccepted = history.processes.some(({ accept = [] }) => accept.some((id) => id.endsWith(`/failed-kernel/${kernel}`)));
-  const hasErrors = last?.event.type === 'kernel.error' && own.includes(last);
-  return hasErrors && !isAccepted && getConfigAt(history, atMs).kernel_errors === 'pause' ? 'its kernel had logged errors' : undefined;
+  const hasErrors = last?.event.type === 'kernel.error' && running === kernel && last.atMs + 2 * detectionMs <= seenAtMs;
+  return hasErrors && !isAccepted && [seenAtMs, atMs].every((timeMs) => getConfigAt(history, timeMs).kernel_errors === 'pause');
 }
 
 function isCrash({ event }: WorldLogEntry): boolean {

@@ -258,10 +258,13 @@ export function capturePatchStates({ facts, world }: Pick<RunHistory, 'facts' | 
 /** Checks that every machine reported as patched has no pending updates and runs its newest kernel, or that the report explains why not. */
 export function checkReportedNodesPatched(history: RunHistory): string | undefined {
   const { journal, world } = history;
-  for (const [index, { event, patchStates }] of journal.entries()) {
+  for (const [index, { event, patchStates, atMs }] of journal.entries()) {
     if (event.type !== 'run.finished') continue;
     // A later run refreshes the package lists and may pin a kernel, so the final state of the world says nothing about this report.
-    const isFollowed = journal.slice(index).some((later) => later.event.type === 'run.began');
+    // Neither does it after the days until the timer's next start, even if that was refused.
+    const isFollowed =
+      journal.slice(index).some((later) => later.event.type === 'run.began') ||
+      history.processes.some((process) => process.isStartedByTimer && process.atMs > atMs);
     const states = (isFollowed ? patchStates : undefined) ?? capturePatchStates(history);
     const past = journal.slice(0, index);
     const what = findUnpatchedMachine(event, states, splitIntoRuns(past).at(-1) ?? past, history);

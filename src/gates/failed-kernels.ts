@@ -5,7 +5,7 @@
 import type { Config } from '../config/schema.ts';
 import { findNewestProxmoxKernel } from '../model/cluster/kernel-waits.ts';
 import type { NodeProblem } from '../model/cluster/node-health.ts';
-import type { NodeFacts } from '../model/cluster/node.ts';
+import type { HostFacts, NodeFacts } from '../model/cluster/node.ts';
 import type { KernelFailure, KernelRecord } from '../model/cluster/update-trials.ts';
 import { compareVersions } from '../model/packages/version.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand } from '../model/run/rollback.ts';
@@ -50,18 +50,22 @@ export function listSuspectKernels({ records, nodes, watched = [], config, run, 
   return [...recorded, ...unrecorded];
 }
 
-function observeFailure({ kernel, stage, bootId }: KernelRecord, host: NodeFacts['host'], isThisRun: boolean): KernelFailure | undefined {
+function observeFailure(record: KernelRecord, host: NodeFacts['host'], isThisRun: boolean): KernelFailure | undefined {
+  const { kernel, stage } = record;
   if (!host.answered) {
     if (stage === 'rebooting') return { cause: 'no-return', detail: 'it has not come back from its reboot' };
     return stage === 'verified' && isThisRun ? { cause: 'went-down', detail: 'it has stopped answering' } : undefined;
   }
-  const pin = findPinBelow(kernel, host);
-  const { facts } = host;
-  if (pin !== undefined || !facts.bootId.known || facts.bootId.value === bootId || !facts.kernel.known) return pin;
+  return findPinBelow(kernel, host) ?? findReturnToOlderKernel(record, host.facts);
+}
+
+/** A node that has left a kernel for an older one can no longer show what was wrong with it, so that is never an all-clear. */
+export function findReturnToOlderKernel({ kernel, stage, bootId }: KernelRecord, facts: HostFacts): KernelFailure | undefined {
+  if (!facts.kernel.known || compareVersions(facts.kernel.value.running, kernel) >= 0) return undefined;
   const { running } = facts.kernel.value;
-  return stage === 'rebooting' && compareVersions(running, kernel) < 0
-    ? { cause: 'fell-back', detail: `it came back on kernel ${running}` }
-    : undefined;
+  if (stage === 'verified') return { cause: 'fell-back', detail: `it has gone back to kernel ${running}` };
+  const hasRebooted = stage === 'rebooting' && facts.bootId.known && facts.bootId.value !== bootId;
+  return hasRebooted ? { cause: 'fell-back', detail: `it came back on kernel ${running}` } : undefined;
 }
 
 /** The run that has patched the node waits and pauses for its other problems itself, where each can be accepted on its own. */

@@ -49,7 +49,7 @@ export function judgeNodeByRecord(
   return record.baseline === undefined ? keepOnlyBoots(verdict) : verdict;
 }
 
-/** A node that has gone back to an older kernel, or on to a later one, says nothing more about the recorded one. */
+/** Only a node that runs the recorded kernel can be judged on it. If it has gone back to an older one, that is a failure in itself. */
 export function listWatchedRecords(
   cluster: Pick<ClusterState, 'nodes' | 'updateTrials' | 'lock'>,
   config: Config,
@@ -63,14 +63,18 @@ export function listWatchedRecords(
     const isInTurn = !isVerified && (record.run === run || (lock !== 'free' && lock.run === record.run));
     const running = getRunningKernel(node);
     const mayRunIt = running === undefined ? isVerified : running === record.kernel;
-    const isAwaited = cluster.nodes.some(
-      (other) =>
-        other !== node &&
-        !isNodeExcluded(config, other.name) &&
-        (getRunningKernel(other) === undefined || runsOlderKernel(other, record.kernel)),
-    );
-    return mayRunIt && isAwaited && !isInTurn ? [{ record, node }] : [];
+    return mayRunIt && isKernelAwaited(record, cluster, config) && !isInTurn ? [{ record, node }] : [];
   });
+}
+
+/** Returns whether another node may still get the recorded kernel. */
+export function isKernelAwaited({ node, kernel }: KernelRecord, { nodes }: Pick<ClusterState, 'nodes'>, config: Config): boolean {
+  return nodes.some(
+    (other) =>
+      other.name !== node &&
+      !isNodeExcluded(config, other.name) &&
+      (getRunningKernel(other) === undefined || runsOlderKernel(other, kernel)),
+  );
 }
 
 export function observeNodeInCluster({ name, host, online }: NodeFacts, cluster: ClusterState): NodeObservation {

@@ -7,7 +7,6 @@ import { readHistoryWithRecentRuns, type MetricsHistory } from '../engine/journa
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../engine/steps/failures.ts';
-import { listWatchedNodes } from '../gates/watched-nodes.ts';
 import { getClusterName, type ClusterState } from '../model/cluster/cluster-state.ts';
 import type { SupportEndDates } from '../model/inventory/end-of-support.ts';
 import { getInventoryRowId, type Inventory, type InventoryRow, type PackageListRefreshAttempt } from '../model/inventory/inventory.ts';
@@ -20,7 +19,7 @@ import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
 import { addDrainToRow, findNodeInMaintenance } from './drained-node.ts';
-import { addWorseningToRow } from './worsened-nodes.ts';
+import { addWorseningToRow, listNodeVerdicts } from './worsened-nodes.ts';
 
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
@@ -85,7 +84,7 @@ export async function collectInventory(
     guestListError === undefined
       ? []
       : [...previousRows.values()].flatMap((row) => (row.kind === 'guest' ? { ...row, readError: guestListError } : []));
-  const watched = listWatchedNodes(cluster, runtime.config);
+  const watched = listNodeVerdicts(cluster, runtime.config);
   const rows = [...inspected.map(({ row }) => addWorseningToRow(row, watched)), ...unlistedGuests];
   const nowMs = clock.now();
   return {

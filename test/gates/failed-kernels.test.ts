@@ -62,6 +62,8 @@ const cases: readonly (readonly [string, Partial<KernelRecord>, ReturnType<typeo
   ['a return on the old kernel', rebooting, pve3(old, 'b'), {}, 'fell-back: it came back on kernel 6.14.11-4-pve'],
   ['a return on the new kernel', rebooting, pve3(current, 'b'), {}],
   ['a return on a later kernel', rebooting, pve3(newer, 'b'), {}],
+  ['a later boot of the old kernel', {}, pve3(old, 'b'), {}, 'fell-back: it has gone back to kernel 6.14.11-4-pve'],
+  ['a later boot of a later kernel', {}, pve3(newer, 'b'), {}],
   ['a boot before the upgrade', { stage: 'planned' }, pve3(old, 'b'), {}],
   ['a pin before the next boot', {}, pve3(current, 'a', old), {}, pinnedBack],
   ['a pin and a reboot after the run', {}, pve3(old, 'b', old), { run: 'first' }, pinnedBack],

@@ -175,7 +175,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   'failed-kernel': {
     means:
-      'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, was pinned to an older kernel afterwards, or [got worse](#node-health) on it.',
+      'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, was booted into an older kernel or pinned to one afterwards, or [got worse](#node-health) on it.',
     fix: 'To keep the kernel off all nodes, run `proxroll rollback NODE` for the node that failed, and for each node that has already installed it. If the kernel was not the cause, repair the node or accept the finding with `--accept`.',
     more: 'Neither `proxroll resume` nor `proxroll cancel` decides this, and the timer never does. A later kernel is not affected. If only guests have failed, the kernel is released when they work on that node again. The failures are recorded in `/var/lib/proxroll/update-trials.json` on the node that runs proxroll.',
   },

@@ -43,6 +43,7 @@ import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.t
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { readRejections } from '../../../clients/proxmox/cluster/rejections.ts';
 import { readRecordedTrials, withoutClearedFailures } from './update-trials.ts';
+import { recordKernelEvidence } from './kernel-evidence.ts';
 import { addBootFindings } from './node-health.ts';
 import type { LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
 import { KernelWaits, readWithLeadNodeReview } from './kernel-waits.ts';
@@ -135,7 +136,8 @@ async function readCluster(
     ...(await kernelWaits.summarize()),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const live = await addBootFindings(withoutClearedFailures(await addStatusOfIsolatedGuests(state, runtime)), runtime.config, reachable);
+  const observed = await addBootFindings(await addStatusOfIsolatedGuests(state, runtime), runtime.config, reachable);
+  const live = withoutClearedFailures(await recordKernelEvidence(observed, runtime, previous !== undefined));
   const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(withFixes, runtime, previous), runtime);
 }

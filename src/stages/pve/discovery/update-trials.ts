@@ -2,16 +2,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { clearFailuresOfRunningGuests } from '../../../gates/guest-failures.ts';
+import { createWaitContext, waitUntil } from '../../../engine/steps/wait.ts';
 import { cephDaemonTypes } from '../../../model/cluster/ceph.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { redundancySystems } from '../../../model/cluster/storage-redundancy.ts';
 import { kernelFailureCauses, noUpdateTrials, updateTrialsPath, type UpdateTrials } from '../../../model/cluster/update-trials.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
-import type { StateStore } from '../../../ports/store.ts';
+import type { Ports } from '../../../ports/ports.ts';
+import type { StateStore, StoreLock } from '../../../ports/store.ts';
 import { createCanaryRecordsSchema, failedGuestSchema } from './canary-records.ts';
 
 /** Older records concern versions that no repository offers any more. */
 const maxRecords = 200;
+const lockTimeoutMs = 10_000;
 
 const nameSchema = z.string().regex(/^[\w.:+~-]{1,200}$/);
 const textSchema = z.string().max(2000);
@@ -89,11 +92,33 @@ export function withoutClearedFailures(cluster: ClusterState): ClusterState {
  *
  * @throws DiskFullError
  */
-export async function changeUpdateTrials(store: StateStore, change: (trials: UpdateTrials) => Partial<UpdateTrials>): Promise<void> {
+export async function changeUpdateTrials({ store, clock }: Pick<Ports, 'store' | 'clock'>, change: TrialsChange): Promise<void> {
+  if ((await buildChangedFile(store, change)) === undefined) return;
+  // `check` and the metrics also write the file, even during a run. A stuck process must not keep a failure from being recorded.
+  const poll = async () => {
+    const value = await store.lock('update-trials');
+    return value === 'busy' ? { waitingFor: `the lock of ${updateTrialsPath}`, onTimeout: () => undefined } : { value };
+  };
+  const lock = await waitUntil<StoreLock | undefined>(
+    { purpose: 'completion', timeoutMs: lockTimeoutMs, pollMs: 100, poll },
+    createWaitContext(clock),
+  );
+  try {
+    const text = await buildChangedFile(store, change);
+    if (text !== undefined) await store.write(updateTrialsPath, `${text}\n`);
+  } finally {
+    await lock?.release();
+  }
+}
+
+/** It may be called more than once. */
+type TrialsChange = (trials: UpdateTrials) => Partial<UpdateTrials>;
+
+/** Returns `undefined` if there is nothing to write. */
+async function buildChangedFile(store: StateStore, change: TrialsChange): Promise<string | undefined> {
   const old = await readUpdateTrials(store);
-  if (!old.known) return;
+  if (!old.known) return undefined;
   const { kernels, canaries } = { ...old.value, ...change(old.value) };
-  const trials = { kernels: kernels.slice(-maxRecords), canaries: canaries.slice(-maxRecords) };
-  const text = JSON.stringify(trials);
-  if (!isDeepStrictEqual(JSON.parse(text), old.value)) await store.write(updateTrialsPath, `${text}\n`);
+  const text = JSON.stringify({ kernels: kernels.slice(-maxRecords), canaries: canaries.slice(-maxRecords) });
+  return isDeepStrictEqual(JSON.parse(text), old.value) ? undefined : text;
 }

@@ -34,7 +34,7 @@ export async function reviewSuspectsAfterRollback(context: RunContext): Promise<
   if (failed.length === 0) return;
   const works = new Map<number, boolean>();
   for (const guest of failed) if (!works.has(guest.vmid)) works.set(guest.vmid, await isWorking(guest, node, guest.returnedInRun, context));
-  await changeUpdateTrials(store, (trials) =>
+  await changeUpdateTrials(context.runtime.ports, (trials) =>
     clearGuestFailures(trials, context.getClusterState(), (other, { vmid }) => other === node && works.get(vmid) === true),
   );
   await warnOfRemainingSuspects(node, context);

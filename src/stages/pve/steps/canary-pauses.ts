@@ -112,7 +112,7 @@ export function recordCanaryResult(
   context: RunContext,
 ): Promise<void> {
   const suspects = tried.map(({ name, version }) => ({ name, version }));
-  return changeUpdateTrials(context.runtime.ports.store, ({ canaries }) => ({
+  return changeUpdateTrials(context.runtime.ports, ({ canaries }) => ({
     canaries: [
       ...canaries.filter(
         (old) => old.vmid !== vmid || !tried.some((one) => isSameVersion(one, { name: old.package, version: old.version })),

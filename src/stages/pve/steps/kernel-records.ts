@@ -73,7 +73,7 @@ export async function recordNewKernel(
     // A record without a failure only serves to notice one, which no longer matters once the node gets another kernel.
     return failure === undefined || other.kernel === kernel ? [] : [{ ...other, failure, baseline: undefined }];
   };
-  await changeUpdateTrials(ports.store, ({ kernels }) => {
+  await changeUpdateTrials(ports, ({ kernels }) => {
     const old = kernels.find((other) => other.node === node && other.kernel === kernel);
     return {
       kernels: [...kernels.flatMap((other) => (other.node === node ? retire(other) : [other])), { ...record, failure: old?.failure }],
@@ -136,7 +136,7 @@ async function changeRecordOfRun(
 ): Promise<KernelRecord | undefined> {
   const { run } = context.state();
   let changed: KernelRecord | undefined;
-  await changeUpdateTrials(context.runtime.ports.store, ({ kernels }) => ({
+  await changeUpdateTrials(context.runtime.ports, ({ kernels }) => ({
     kernels: kernels.map((record) => (record.node === node && record.run === run ? (changed = change(record)) : record)),
   }));
   return changed;

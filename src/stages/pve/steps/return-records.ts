@@ -32,7 +32,7 @@ export function forgetFailedReturn(node: string, context: RunContext): Promise<v
 
 /** Discovery leaves these failures out. Without their removal from the file, they would return when a run moves or stops the guests. */
 export function forgetFailuresOfRunningGuests(context: RunContext): Promise<void> {
-  return changeUpdateTrials(context.runtime.ports.store, (trials) => clearFailuresOfRunningGuests(trials, context.getClusterState()));
+  return changeUpdateTrials(context.runtime.ports, (trials) => clearFailuresOfRunningGuests(trials, context.getClusterState()));
 }
 
 /** Lists the recorded failures on a node whose package has not been taken back or replaced, as far as the node can be asked. */
@@ -46,7 +46,7 @@ export async function readRemainingSuspects(node: string, context: RunContext): 
 
 function replaceRecordsOfRun(node: string, records: readonly FailedReturn[], context: RunContext): Promise<void> {
   const isOwn = (record: CanaryRecord) => isFailedReturn(record) && record.node === node && record.returnedInRun === context.state().run;
-  return changeUpdateTrials(context.runtime.ports.store, ({ canaries }) => ({
+  return changeUpdateTrials(context.runtime.ports, ({ canaries }) => ({
     canaries: [...canaries.filter((record) => !isOwn(record)), ...records],
   }));
 }
