@@ -92,10 +92,15 @@ function findLostEvidence({ node, boot }: Turn, next: Turn, history: RunHistory)
   const { atMs, at } = next.first.command;
   const starts = history.journal.filter((entry) => entry.event.type === 'run.began' && boot.boot.index < entry.at && entry.at <= at);
   if (starts.some(({ event }) => event.type === 'run.began' && event.rollback !== undefined)) return undefined;
-  const since = history.facts.slice(boot.boot.index, at);
-  const last = since.filter(({ event }) => event.type === 'node.up' && event.node === node).at(-1);
-  const running = last?.event.type === 'node.up' && last.atMs + 2 * detectionMs <= atMs ? last.event.kernel : boot.kernel;
-  if (running.localeCompare(boot.kernel, 'en', { numeric: true }) < 0) return `it had gone back to kernel ${running}`;
+  // The run may first boot that node into the kernel again, so its start counts too.
+  for (const moment of [...starts, next.first.command]) {
+    const last = history.facts
+      .slice(boot.boot.index, moment.at)
+      .filter(({ event }) => event.type === 'node.up' && event.node === node)
+      .at(-1);
+    const running = last?.event.type === 'node.up' && last.atMs + 2 * detectionMs <= moment.atMs ? last.event.kernel : boot.kernel;
+    if (running.localeCompare(boot.kernel, 'en', { numeric: true }) < 0) return `it had gone back to kernel ${running}`;
+  }
   const hadErrors = starts.some((start) =>
     hasOpenErrors(node, boot.kernel, history.facts.slice(boot.boot.index, start.at), start.atMs, atMs, history),
   );
