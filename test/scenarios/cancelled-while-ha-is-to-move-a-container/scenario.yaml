@@ -2,7 +2,7 @@ intent: The result of a cancelled drain must name the container that the HA mana
 world: three-nodes
 due: [pve2]
 guests: { 121: { kind: lxc, name: proxy, on: pve2, memory: 1GiB, ha: { state: started } } }
-do: [{ when: guest 102 starts moving, person: stops }]
+do: [{ when: pve2 is in maintenance, person: stops }]
 expect:
   run: abandoned
   nodes: { pve2: { reboots: 0, maintenance: false } }

@@ -152,8 +152,9 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   // A run that had finished would never start these guests.
   if (isAnyConsumerHeld({ run: context.state(), timeline: readTimeline(context), cachedCluster: context.getClusterState() })) return false;
   const before = nodesDone.filter((done) => done.givenUp).length;
+  // An interrupted upgrade is waiting again while its node is drained a second time.
   const hasUpgradeStarted = [...steps.values()].some(
-    ({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting',
+    ({ step, status, firstAtMs }) => step.node === node && step.kind === 'upgrade' && (status !== 'waiting' || firstAtMs !== undefined),
   );
   if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
   const { headline, evidence } = error.reason;
