@@ -18,6 +18,7 @@ export const cephFaults = {
   }),
   crashesDaemon: (name: string): Fault => ({
     title: `${name} crashes`,
+    effect: { kind: 'crashes-daemon', daemon: name },
     inject: ({ world }) => world.ceph.daemons.crash(getDaemon(world, name)),
   }),
   repairsDaemon: (name: string): Fault => ({

@@ -1,5 +1,6 @@
 /** Checks how a run treats Ceph's daemons: they restart once and safely, and end up running the new code. */
 import { formatCephDaemon } from '../../src/model/cluster/ceph.ts';
+import { getFaultEffect } from '../world/events.ts';
 import { splitIntoRuns, findFirstViolation, wasShutDownByOperator, type RunHistory } from './history.ts';
 
 /** A daemon that already runs the new code needs no restart, and neither does one whose node the run reboots later. */
@@ -68,8 +69,16 @@ export function checkCephDaemonsStoppedSafely(history: RunHistory): string | und
   });
 }
 
+/** Returns whether a fault has crashed the daemon, and nothing has stopped or started it since. Invariant 38 judges such damage. */
+function hasCrashedByItself(name: string, facts: RunHistory['facts']): boolean {
+  const changes = facts.filter(
+    ({ event }) => getFaultEffect(event, 'crashes-daemon')?.daemon === name || (event.type === 'ceph.daemon' && event.daemon === name),
+  );
+  return changes.at(-1)?.event.type === 'fault';
+}
+
 /** A run that has paused or ended may leave an OSD stopped only if it could not reach the node, and has said so. */
-export function checkNoOsdLeftStopped({ journal, world }: RunHistory): string | undefined {
+export function checkNoOsdLeftStopped({ facts, journal, world }: RunHistory): string | undefined {
   const lastIndex = journal.map(({ event }) => event.type.startsWith('run.')).lastIndexOf(true);
   const last = journal[lastIndex]?.event;
   if (last === undefined || last.type === 'run.began' || last.type === 'run.resumed') return undefined;
@@ -80,6 +89,7 @@ export function checkNoOsdLeftStopped({ journal, world }: RunHistory): string | 
   ];
   const stopped = world.ceph.daemons
     .ofType('osd')
+    .filter((osd) => !hasCrashedByItself(formatCephDaemon(osd), facts))
     .find(
       ({ id, node, state, isRestarting, isBroken }) =>
         node.power === 'up' && state !== 'active' && !isRestarting && !isBroken && !advice.some((text) => text.includes(`ceph-osd@${id}`)),

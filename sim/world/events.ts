@@ -138,6 +138,7 @@ export type FaultEffect =
   | { readonly kind: 'cuts-off'; readonly node: string }
   | { readonly kind: 'flaps'; readonly node: string }
   | { readonly kind: 'makes-kernel-complain'; readonly node: string; readonly says: string }
+  | { readonly kind: 'crashes-daemon'; readonly daemon: string }
   | { readonly kind: 'takes-qdevice' }
   | { readonly kind: 'sets-clock' }
   | { readonly kind: 'deletes-guest'; readonly vmid: number }
