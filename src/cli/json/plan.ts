@@ -167,7 +167,12 @@ const migrationSummary = object<MigrationSummary>({
 const replacedRun = object<NonNullable<Plan['replaces']>>({
   run: [text, "The run's id."],
   undoes: [
-    list(object<Item<NonNullable<Plan['replaces']>['undoes']>>({ id: [text, 'The id of the change.'], what: [text, 'What is in place.'] })),
+    list(
+      object<Item<NonNullable<Plan['replaces']>['undoes']>>({
+        id: [text, 'The id of the change.'],
+        description: [text, 'What is in place.'],
+      }),
+    ),
     'Its temporary changes that are undone before the rollback.',
   ],
 });

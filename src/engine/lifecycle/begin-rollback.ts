@@ -52,7 +52,7 @@ export async function planRollback(
   const cluster = nodes.predictStateAfterRevert(observed, config, reverted);
   const findings = nodes.check(cluster, config, { only, accepted, run, temporaryChanges });
   const plan = await buildFullPlan(runtime, cluster, only);
-  const undoes = reverted.map((change) => ({ id: getTemporaryChangeId(change), what: describeTemporaryChange(change) }));
+  const undoes = reverted.map((change) => ({ id: getTemporaryChangeId(change), description: describeTemporaryChange(change) }));
   const restarted = listGuestsRestartedByMoves(observed, cluster, config);
   return { rollback, cluster, findings, plan: addDisruptedGuests({ ...plan, replaces: { run, undoes } }, rollback.node, restarted) };
 }

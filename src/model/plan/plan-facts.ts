@@ -55,7 +55,11 @@ function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], 
     ...(targets === undefined
       ? []
       : [{ about: 'targets', data: ['targets', targets.nodes, targets.machines], what: describeTargets(targets) }]),
-    ...(replaces?.undoes ?? []).map(({ id, what }) => ({ about: 'unfinished run', data: ['undo', id], what: `undoes: ${what}` })),
+    ...(replaces?.undoes ?? []).map(({ id, description }) => ({
+      about: 'unfinished run',
+      data: ['undo', id],
+      what: `undoes: ${description}`,
+    })),
     ...nodePlans.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...hooks.map((hook) => ({

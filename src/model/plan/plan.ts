@@ -32,7 +32,7 @@ export interface Plan {
 export interface ReplacedRun {
   readonly run: string;
   /** The temporary changes that are undone before the rollback's turn. The rollback undoes the others afterwards. */
-  readonly undoes: readonly { readonly id: string; readonly what: string }[];
+  readonly undoes: readonly { readonly id: string; readonly description: string }[];
 }
 
 /** The plan for one node. Whether the node reboots is decided again after its upgrade. */

@@ -95,7 +95,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
 
 function describeReplacedRun({ undoes }: ReplacedRun): readonly string[] {
   return [
-    ...undoes.map(({ what }) => `undone: ${what}`),
+    ...undoes.map(({ description }) => `undone: ${description}`),
     'Guests that it has moved off the node below return after the rollback. Its remaining updates are not installed.',
   ];
 }
