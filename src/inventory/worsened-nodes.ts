@@ -55,5 +55,5 @@ function toWorsening({ record, verdict }: WatchedNode): NodeWorsening | undefine
 
 /** A headline may count crashes or quote the latest errors, so it does not identify a finding. */
 function toFinding({ area, key, headline }: NodeProblem, weight: 'problem' | 'warning'): NodeWorsening['findings'][number] {
-  return { id: [weight, area, ...(key?.names ?? [])].join('/'), headline };
+  return { id: [weight, area, ...(key?.names ?? [])].join('/'), summary: headline };
 }

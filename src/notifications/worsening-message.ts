@@ -21,7 +21,7 @@ export function buildWorseningNotification(
     text: describeKernelHold(worsening),
     code: 'node-health',
     facts: toNotificationFacts(
-      ...findings.map(({ headline }) => ['seen', headline] as const),
+      ...findings.map(({ summary }) => ['seen', summary] as const),
       ['suspect', suspects.join(', ')],
       ['next', formatWorseningAdvice(node)],
     ),

@@ -74,7 +74,7 @@ const skipReason = object<NonNullable<InventoryRow['skipReason']>>({
 
 const worseningFinding = object<NodeWorsening['findings'][number]>({
   id: [text, 'It stays the same while the finding lasts.'],
-  headline: [text, 'What is worse than before the update.'],
+  summary: [text, 'What is worse than before the update.'],
 });
 
 const worsening = object<NodeWorsening>({

@@ -91,7 +91,7 @@ const rowSchema = z.object({
   hasUpdateCommand: z.literal(true).exactOptional(),
   drainedSinceMs: z.number().exactOptional(),
   worsening: z
-    .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, headline: text })), holdsKernel: z.boolean() })
+    .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: references,

@@ -58,7 +58,7 @@ export interface NodeWorsening {
   /** The kernel, and the firmware, microcode and modules that took effect with it. */
   readonly suspects: readonly string[];
   /** An `id` stays the same while its finding lasts. */
-  readonly findings: readonly { readonly id: string; readonly headline: string }[];
+  readonly findings: readonly { readonly id: string; readonly summary: string }[];
   /** False if the findings are only warnings. */
   readonly holdsKernel: boolean;
 }

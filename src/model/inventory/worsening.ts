@@ -2,7 +2,7 @@
 import type { NodeWorsening } from './inventory.ts';
 
 export function describeWorsening({ findings, suspects }: NodeWorsening): string {
-  return `${findings.map(({ headline }) => headline).join('; ')}; suspect: ${suspects.join(', ')}`;
+  return `${findings.map(({ summary }) => summary).join('; ')}; suspect: ${suspects.join(', ')}`;
 }
 
 export function describeKernelHold({ kernel, holdsKernel }: NodeWorsening): string {
