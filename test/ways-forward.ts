@@ -28,6 +28,7 @@ const resume = /proxroll resume/;
 const ceph = { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } };
 const atReboot = (fault: object) => ({ do: [{ when: 'pve2 is asked to reboot', node: 'pve2', ...fault }] });
 const spareStorage = { storages: { scratch: { type: 'nfs', server: '10.99.0.200' } } };
+const scriptOnSpareStorage = { ...spareStorage, guests: { 102: { config: { hookscript: 'scratch:snippets/hook.sh' } } } };
 const pair = { world: 'two-nodes' };
 
 export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
@@ -56,7 +57,10 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
     { scenario: 'ceph-pool-without-a-spare-copy-is-known-at-once', setting: 'reboot: never' },
   ],
   storages: [
-    { scenario: { ...spareStorage, do: [{ when: 'start', node: 'pve2', 'loses-storage': 'scratch' }] }, accept: ['pve2/storage/scratch'] },
+    {
+      scenario: { ...scriptOnSpareStorage, do: [{ when: 'start', node: 'pve2', 'loses-storage': 'scratch' }] },
+      accept: ['pve2/storage/scratch'],
+    },
   ],
   'storage-servers': [{ scenario: 'node-serves-the-disks-of-others', setting: 'guests.policy.101: shutdown' }],
   tasks: { repair: 'Wait for the task to finish' },
@@ -128,8 +132,12 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
 
   'check.blocked': [
     {
-      scenario: { ...spareStorage, do: [{ when: 'pve/pve2/fetch started', node: 'pve2', 'loses-storage': 'scratch' }] },
-      accept: ['pve2/storage/scratch'],
+      scenario: {
+        ...spareStorage,
+        due: ['pve2', 'pve3'],
+        do: [{ when: 'pve/pve3/return done', node: 'pve3', 'loses-storage': 'scratch' }],
+      },
+      accept: ['pve3/storage/scratch'],
     },
   ],
   'hook.failed': { repair: 'Fix the cause or remove the hook' },

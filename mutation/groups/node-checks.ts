@@ -17,6 +17,7 @@ export const nodeChecksGroup: AreaGroup = {
     'stages/pve/checks/nodes/packages': [tables, aptSituations],
     'stages/pve/checks/nodes/repositories': [tables, aptSituations],
     'stages/pve/checks/nodes/services': [tables],
+    'stages/pve/checks/nodes/storage-need': ['test/stages/pve/checks/nodes/storages.test.ts'],
     'stages/pve/checks/nodes/storages': [
       tables,
       'test/stages/pve/checks/nodes/storage-outage.test.ts',

@@ -56,7 +56,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   pveceph: '_ _',
   pvecm: 'status|updatecerts|(?:delnode|expected|qdevice) _',
   pvesh: '(?:create|delete|get|set) _',
-  pvesm: 'status',
+  pvesm: 'status|set _',
   pvesr: 'status',
   pveversion: '',
   qm: '(?:config|listsnapshot|reboot|resume|shutdown|start|status|stop|unlock) _|(?:agent|delsnapshot|guest|migrate|rollback|set) _ _',

@@ -82,8 +82,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
-    fix: 'Run `pvesm status` on that node. If no running guest on the node uses the storage, you can accept its outage for one run with `--accept`.',
-    more: 'This blocks the run only if the storage holds guest disks and the node is due to be patched. A run in progress waits ten minutes for the storage. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
+    fix: 'Run `pvesm status` on that node. If the node is not meant to have the storage, list the nodes that are: `pvesm set local-lvm --nodes pve1,pve2`.',
+    more: 'This blocks the run only if the storage is for guest disks, the node is due to be patched, and a guest that runs there or returns there needs the storage. Otherwise it is a warning, unless `pvestatd` is not running. No guest is sent to a node that lacks its storage. Unless a running guest on the node has a volume on the storage, you can accept the outage for one run with `--accept`. A storage that a node loses after its update still pauses the run, even if no guest uses it. A run in progress waits ten minutes for the storage. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
   },
   'storage-servers': {
     means:

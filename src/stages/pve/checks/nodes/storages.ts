@@ -1,18 +1,23 @@
 /** Checks that storages are available and ZFS pools are healthy. */
-import type { ClusterState, StorageFacts } from '../../../../model/cluster/cluster-state.ts';
-import { listActiveGuests, mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
+import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
+import { mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
 import {
   buildReadFailureFinding,
   type PreflightCheck,
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { assessStorageNeed, formatStorageRemovalCommand } from './storage-need.ts';
 import { explainStorageOutage } from './storage-outage.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 
-/** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
-export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, allHosts, scope }) => {
+/**
+ * Reports every storage that is enabled on a node but unavailable there. That blocks the run only if a guest needs the storage. A storage
+ * that a node loses after its update is judged by the node health verdict instead, whether a guest needs it or not.
+ */
+export const checkStorages: PreflightCheck = (context) => {
+  const { cluster, checkedNodes, allHosts, scope } = context;
   if (cluster.membership.kind === 'lone') return [];
   if (!cluster.storages.known) return buildReadFailureFinding('cluster', 'cannot read the status of the storages', cluster.storages.why);
   const online = cluster.nodes.filter((node) => node.online).map((node) => node.name);
@@ -25,33 +30,30 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, allHosts,
     .filter((row) => !row.available && online.includes(row.node))
     .map((row) => {
       const isServerStopped = mayStorageDependOnStoppedGuest(row.storage, rows, stopped);
-      const isBlocking = storesGuestDisks(row) && !isServerStopped && checkedNodes.some((node) => node.name === row.node);
       const services = allHosts.find(({ node }) => node === row.node)?.facts.services;
       const isUnreported = services?.known === true && ['failed', 'inactive'].includes(services.value['pvestatd'] ?? '');
+      const need = assessStorageNeed(row, context);
+      // Without pvestatd, the node's baseline would have no storages, so the loss of one would go unnoticed.
+      const isHarmless = need === 'none' && !isUnreported;
+      const isBlocking = !isHarmless && storesGuestDisks(row) && !isServerStopped && checkedNodes.some((node) => node.name === row.node);
       const repair = isUnreported
         ? `pvestatd reports the status of storages, but is not running; on ${row.node}: systemctl start pvestatd`
         : (explainStorageOutage(row.storage, rows, stoppedGuests, cluster)?.advice ??
-          `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`);
+          formatNodeAdvice(row, isHarmless ? formatStorageRemovalCommand(row, context) : undefined));
       return {
         severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
         headline: `storage ${row.storage} is not available on ${row.node}`,
         evidence: `${row.node} reports no status for this storage; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
         advice: isServerStopped ? 'no action is needed if the storage is served by a guest that this run has stopped' : repair,
-        ...(isBlocking && !mayBeInUse(row, cluster) ? { key: { kind: 'storage', names: [row.storage] } as const } : {}),
+        ...(isBlocking && need !== 'in-use' ? { key: { kind: 'storage', names: [row.storage] } as const } : {}),
       };
     });
 };
 
-/**
- * Returns true if a running guest on the node may have a volume on this storage. The storage's outage cannot be overridden with `--accept`
- * in that case, because stopping a guest that cannot write to its disk loses data.
- */
-function mayBeInUse({ node, storage }: StorageFacts, cluster: ClusterState): boolean {
-  if (!cluster.guests.known) return true;
-  return listActiveGuests(cluster, node).some(
-    ({ config }) => !config.known || config.value.volumes.some((volume) => volume.storage === storage),
-  );
+function formatNodeAdvice({ node, storage }: StorageFacts, removalCommand: string | undefined): string {
+  const repair = `on ${node}: pvesm status --storage ${storage}; make the storage available again`;
+  return removalCommand === undefined ? repair : `${repair}; or, if ${node} is not meant to have it: ${removalCommand}`;
 }
 
 function storesGuestDisks(row: StorageFacts): boolean {
