@@ -322,7 +322,8 @@ export class SimGuest {
     if (this.template) lines['template'] = '1';
     if (this.#lock !== undefined) lines['lock'] = this.#lock;
     for (const { key, storage, volume, bytes } of this.disks) lines[key] ??= `${storage}:${volume},size=${Math.ceil(bytes / GiB)}G`;
-    Object.assign(lines, this.#extra);
+    // Proxmox VE stores no size with a detached disk, so the one in the world's description is known only to the storage.
+    for (const [key, value] of Object.entries(this.#extra)) lines[key] = key.startsWith('unused') ? value.replace(/,size=\w+/, '') : value;
     return Object.fromEntries(Object.entries(lines).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
@@ -370,7 +371,7 @@ function parseExtraDisks(extra: Readonly<Record<string, string>>): SimGuestDisk[
     if (!/^((scsi|sata|ide|virtio|efidisk|tpmstate|unused|mp)\d+|rootfs)$/.test(key)) return [];
     const named = /^([a-zA-Z][\w.-]*):([^,]+)/.exec(value);
     if (named === null) return [];
-    const gib = Number(/size=(\d+)G/.exec(value)?.[1] ?? '0');
+    const gib = Number(/size=(\d+)G/.exec(value)?.[1] ?? (key.startsWith('unused') ? '8' : '0'));
     const left = /(?:^|,)replicate=0(?:,|$)/.test(value) ? { replicated: false as const } : {};
     return [{ key, storage: named[1] ?? '', volume: named[2] ?? '', bytes: gib * GiB, ...left }];
   });

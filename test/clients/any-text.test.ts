@@ -127,6 +127,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   guestSnapshotStateQuery: () => ['pve1', guest],
   snapshotSupportQuery: () => ['pve1', guest],
   storedBackupsQuery: () => ['pve1', 'local'],
+  diskSizesQuery: () => ['shared'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };
 

@@ -40,6 +40,7 @@ import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
 import { resolvesNameQuery } from '../../src/clients/linux/name-resolution.ts';
 import { deviceNumberQuery } from '../../src/clients/linux/devices.ts';
 import { scriptSyntaxErrorQuery } from '../../src/stages/pve/clients/web-interface.ts';
+import { diskSizesQuery } from '../../src/stages/pve/clients/disk-sizes.ts';
 import { isShareUsableQuery } from '../../src/clients/proxmox/storage-status.ts';
 import { calendarStartsQuery } from '../../src/clients/linux/timer-schedule.ts';
 import { controlUnits } from '../../src/clients/linux/service-setup.ts';
@@ -90,6 +91,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
   packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
   resolvesNameQuery: [resolvesNameQuery],
+  diskSizesQuery: [diskSizesQuery],
   isShareUsableQuery: [isShareUsableQuery],
   deviceNumberQuery: [deviceNumberQuery],
   scriptSyntaxErrorQuery: [scriptSyntaxErrorQuery],

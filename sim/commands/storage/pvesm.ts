@@ -1,12 +1,32 @@
-/** Simulates `pvesm status` (recording `pvesm-status`). Unlike the broadcast of pvestatd, it tests each storage when it is asked. */
+/** Simulates `pvesm status` and `pvesm list` (recordings `pvesm-status` and `pvesm-list`). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 
 export function simulatePvesm(process: SimProcess): number {
-  const { world, node, argv } = process;
-  if (argv[1] !== 'status') return process.fail(255, `ERROR: unknown command 'pvesm ${argv[1] ?? ''}'`);
-  const down = failIfPmxcfsDown(process);
-  if (down !== undefined) return down;
+  const [, verb = '', storage = ''] = process.argv;
+  if (verb !== 'status' && verb !== 'list') return process.fail(255, `ERROR: unknown command 'pvesm ${verb}'`);
+  return failIfPmxcfsDown(process) ?? (verb === 'status' ? printStatus(process) : printDisks(process, storage));
+}
+
+/** Lists only guest disks. There is no recording of the error. */
+function printDisks(process: SimProcess, id: string): number {
+  const { world, node } = process;
+  if (!world.storages.availableOn(id, node)) return process.fail(255, `storage '${id}' is not online`);
+  const rows = world.guests.all
+    .filter((guest) => guest.node === node.name || world.storages.isShared(id))
+    .flatMap(({ vmid, kind, disks }) =>
+      disks
+        .filter(({ storage, volume }) => storage === id && !volume.startsWith('iso/'))
+        .map(({ volume, bytes }) => [`${id}:${volume}`, 'raw', kind === 'qemu' ? 'images' : 'rootdir', `${bytes}`, `${vmid}`]),
+    );
+  for (const [volume = '', format = '', type = '', size = '', vmid = ''] of [['Volid', 'Format', 'Type', 'Size', 'VMID'], ...rows])
+    process.out(`${volume.padEnd(30)} ${format.padEnd(7)} ${type.padEnd(9)} ${size.padStart(10)} ${vmid}`);
+  return 0;
+}
+
+/** Unlike the broadcast of pvestatd, this tests each storage when it is asked. */
+function printStatus(process: SimProcess): number {
+  const { world, node } = process;
   const formatRow = ([name = '', ...cells]: readonly string[]): string =>
     name.padEnd(10) + cells.map((cell, index) => ` ${cell.padStart(columnWidths[index] ?? 0)}`).join('');
   process.out(formatRow(['Name', 'Type', 'Status', 'Total (KiB)', 'Used (KiB)', 'Available (KiB)', '%']));

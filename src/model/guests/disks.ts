@@ -67,7 +67,7 @@ export function findDiskCopyObstacles(
     (disk) => !isCopyableStorageType(findVolumeStorage(disk, guest.node, cluster.storages)?.plugin, snapshots.length > 0, live),
   );
   return [
-    ...disks.filter((disk) => disk.bytes === undefined).map((disk) => `the size of ${disk.key} is unknown`),
+    ...disks.filter((disk) => disk.bytes === undefined).map(describeUnknownSize),
     ...(bytes > limit * gib ? [`its local disks total ${formatBytes(bytes)}, which exceeds the copy limit of ${limit} GiB`] : []),
     ...(snapshots.length > 0 && live ? [`it has snapshots (${snapshots.join(', ')}) of disks on local storage`] : []),
     ...uncopyable
@@ -77,6 +77,10 @@ export function findDiskCopyObstacles(
           `${disk.key} is on a storage that ${snapshots.length > 0 ? 'does not support copying disks with snapshots' : 'does not support copying disks to another node'} (${disk.storage ?? ''})`,
       ),
   ];
+}
+
+function describeUnknownSize({ key, sizeUnknownBecause }: GuestVolume): string {
+  return `the size of ${key} is unknown${sizeUnknownBecause === undefined ? '' : ` (${sizeUnknownBecause})`}`;
 }
 
 /**

@@ -161,7 +161,10 @@ export interface GuestVolume {
   readonly use: 'disk' | 'iso' | 'cloud-init' | 'bind-mount' | 'state';
   /** True if the administrator has declared the path identical on all nodes (`shared=1`). */
   readonly declaredShared: boolean;
+  /** It comes from the configuration, or else from the storage if the guest may migrate. */
   readonly bytes?: number;
+  /** Says why the storage could not tell the size either. */
+  readonly sizeUnknownBecause?: string;
   /** False if the volume is excluded from replication (`replicate=0`). */
   readonly replicated?: false;
   /** The template's base image, if the volume is a linked clone. */

@@ -17,6 +17,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { addStoredBackupsToClusterState } from './backup-listings.ts';
 import { addBackupServerTasksToGuests } from './backup-servers.ts';
 import { completeCephFacts } from './ceph.ts';
+import { addMissingDiskSizes } from './disk-sizes.ts';
 import { addStatusOfIsolatedGuests } from './isolated-guests.ts';
 import { collectNodeFacts } from './observe-host.ts';
 import { locateNameServers } from './name-servers.ts';
@@ -136,7 +137,8 @@ async function readCluster(
     ...(await kernelWaits.summarize()),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const observed = await addBootFindings(await addStatusOfIsolatedGuests(state, runtime), runtime.config, reachable);
+  const sized = await addMissingDiskSizes(state, reachable, runtime.config, previous);
+  const observed = await addBootFindings(await addStatusOfIsolatedGuests(sized, runtime), runtime.config, reachable);
   const live = withoutClearedFailures(await recordKernelEvidence(observed, runtime, previous !== undefined));
   const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(withFixes, runtime, previous), runtime);

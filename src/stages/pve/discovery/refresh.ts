@@ -14,6 +14,7 @@ import type { QuorumVotes } from '../../../model/run/event.ts';
 import { listUnreadStorageFacts } from '../../../gates/dependencies.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { copyKnownDiskSizes } from './disk-sizes.ts';
 import { listNewHaMoves } from './ha-moves.ts';
 
 export interface ClusterWithGuests {
@@ -55,7 +56,9 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
     }),
   );
   const sized = withVmMemorySetting(view.guests.value, context.runtime.config.vm_memory);
-  const guests = withPeakMemoryUsage(sized, previous.guests).map((guest) => copyKnownReplicas(guest, previous));
+  const guests = withPeakMemoryUsage(sized, previous.guests).map((guest) =>
+    copyKnownDiskSizes(copyKnownReplicas(guest, previous), previous),
+  );
   const cluster = {
     ...previous,
     nodes,
