@@ -14,6 +14,7 @@ import { CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } 
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { finishCancelledTurn } from './cancelled-turns.ts';
 import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
+import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
@@ -226,12 +227,14 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
   let release: (() => void) | undefined;
   try {
     for (const step of steps) {
+      const pastRestart = await findPastRestart(step, context);
       // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
-      if (isRestartStep(step)) release = await restarts.acquire();
+      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire();
       const repeated = listStepsToRepeatBefore(step, context);
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
       for (const due of [...repeated, step]) {
-        await executeMachineStep(due, mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context);
+        const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
+        await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined);
         if (isMachineFinishedOrSkipped(step.node, context)) return;
       }
     }

@@ -2,6 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
+import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { getPauseCodeProperties, toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
 import { ignoringPause } from '../lifecycle/control-requests.ts';
@@ -59,9 +60,9 @@ async function endMachineDisruptions(machine: string, outcome: 'success' | 'fail
  *
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
  */
-export async function executeMachineStep(step: MachineStep, context: RunContext): Promise<void> {
+export async function executeMachineStep(step: MachineStep, context: RunContext, remembered?: StepCrashRecoveryData): Promise<void> {
   try {
-    await executeStep(step, context);
+    await executeStep(step, context, undefined, remembered);
   } catch (error) {
     await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
   }

@@ -35,9 +35,15 @@ const maxWaitWithoutRecheckMs = 60_000;
  * Executes a step unless the journal records it as done. After any error, the journal shows how far the step got.
  *
  * @param recheck - Called before a delayed or repeated attempt, to verify that the step's preconditions still hold.
+ * @param remembered - What the handler's `remember` has already returned, if the caller relies on the step acting on exactly that.
  * @throws PauseError, ProcessStoppedError, CancelRequestedError or DiskFullError.
  */
-export async function executeStep(step: Step, context: RunContext, recheck: Recheck = () => Promise.resolve()): Promise<void> {
+export async function executeStep(
+  step: Step,
+  context: RunContext,
+  recheck: Recheck = () => Promise.resolve(),
+  remembered?: StepCrashRecoveryData,
+): Promise<void> {
   const state = context.state().steps.get(step.id);
   if (state?.status === 'done') return;
   const execution = createStepExecution(step, context);
@@ -53,7 +59,7 @@ export async function executeStep(step: Step, context: RunContext, recheck: Rech
     });
 
   if (state?.status !== 'in-flight') {
-    const memo = await outsideDeadline(execution, () => waitForFirstAttempt(execution, recheck));
+    const memo = await outsideDeadline(execution, () => waitForFirstAttempt(execution, recheck, remembered));
     const preparation = omitUndefined({ isPreparing: execution.handler.preparesFirst });
     await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo, ...preparation });
     return recordDone('ran', await attemptUntilDone(execution, memo, 'not-started', recheck));
@@ -63,7 +69,11 @@ export async function executeStep(step: Step, context: RunContext, recheck: Rech
   return recordDone('ran', await attemptUntilDone(execution, state.remembered, getProgress(result), recheck));
 }
 
-function waitForFirstAttempt(execution: StepExecution, recheck: Recheck): Promise<StepCrashRecoveryData> {
+function waitForFirstAttempt(
+  execution: StepExecution,
+  recheck: Recheck,
+  remembered?: StepCrashRecoveryData,
+): Promise<StepCrashRecoveryData> {
   const { step, handler, context } = execution;
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
@@ -76,7 +86,8 @@ function waitForFirstAttempt(execution: StepExecution, recheck: Recheck): Promis
     {
       step,
       progress: 'not-started',
-      readMemo: () => retryUnreachable(step, context, recheckAll, async () => (await handler.remember?.(step, context)) ?? {}),
+      readMemo: () =>
+        retryUnreachable(step, context, recheckAll, async () => remembered ?? (await handler.remember?.(step, context)) ?? {}),
       recheck: () => retryRecheck(step, context, recheckAll),
     },
     context,

@@ -108,7 +108,8 @@ export const restartMachineHandler = defineMachineStep(
       const before = getListRecordedBeforePatching(step, 'start', context)?.[0] ?? bootId;
       // The guest may have been restarted since its upgrade because its node rebooted or lost power. In that case, another restart is
       // unnecessary.
-      return { start: before !== bootId && (await readRestartReasons(step, context)).length === 0 ? before : bootId };
+      const hasRestarted = before !== bootId && (await readRestartReasons(step, context)).length === 0;
+      return hasRestarted ? { start: before, hasRestarted } : { start: bootId };
     },
     dependencies: (step, { start }, context) => readDependenciesDisruptedByRestart(step, start, context),
     run: async (step, { start }, context) => {
