@@ -154,6 +154,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return info(`${event.step}: started (${event.why})`);
     case 'step.acting':
       return info(`${event.step}: checks passed`);
+    case 'reboot.announced':
+      return info(`${event.node}: announcing its reboot before its guests stop`);
     case 'step.abandoned':
       return info(`${event.step}: given up (${describePartialResult(event)})`);
     case 'packages.added':

@@ -6,16 +6,23 @@ import type { PreRebootSummary } from '../model/cluster/node-summary.ts';
 import { extractPveVersion } from '../model/guests/migration-obstacles.ts';
 import { countSecurityUpdates, emptyPackageSet, type PackageSet } from '../model/packages/package-set.ts';
 import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/plan/step.ts';
+import type { RunEventPayload } from '../model/run/event.ts';
 import { getStepRecoveryData, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
 import { getNotificationRunFields, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
-/** Builds the notification from the journal alone. No node is queried, so the notification cannot delay the reboot. */
-export function buildRebootNotification(state: RunState, step: RebootStep, atMs: number): NotificationMessage {
-  const affected = listAffectedGuests(state, step.node);
-  const condition = getRecordedCondition(state, step);
+type Announcement = RunEventPayload<'reboot.announced'>;
+
+/**
+ * Builds the notification from the journal alone. No node is queried, so the notification cannot delay the reboot.
+ *
+ * @param early - Has the facts that the journal lacks if the guests have not stopped yet.
+ */
+export function buildRebootNotification(state: RunState, step: RebootStep, atMs: number, early?: Announcement): NotificationMessage {
+  const affected = listAffectedGuests(state, step.node, early?.stopping ?? []);
+  const condition = early?.condition ?? getRecordedCondition(state, step);
   const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
   const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
@@ -55,6 +62,8 @@ function listVersionFacts(
   { node, expectedKernel }: RebootStep,
   { release }: Partial<PreRebootSummary>,
 ): readonly NameValuePair[] {
+  // The new versions are known only after the upgrade. The reason for the reboot names the expected kernel.
+  if (state.steps.get(buildNodeStepId(node, 'upgrade'))?.status === 'waiting') return [];
   const before = state.waves.find(({ wave }) => wave === `before:${node}`)?.before;
   return [
     ...describeVersionChange('Proxmox VE', before?.pveVersion === undefined ? undefined : extractPveVersion(before.pveVersion), release),
@@ -70,10 +79,11 @@ function describeVersionChange(name: string, before: string | undefined, after: 
 
 function getInstalledPackages({ steps }: RunState, node: string): { readonly text: string; readonly set: PackageSet } {
   const upgrade = steps.get(buildNodeStepId(node, 'upgrade'));
-  if (upgrade?.status !== 'done' || upgrade.step.kind !== 'upgrade') return { text: 'none installed', set: emptyPackageSet };
+  if (upgrade?.step.kind !== 'upgrade' || upgrade.status === 'in-flight') return { text: 'none installed', set: emptyPackageSet };
   const { set } = upgrade.step;
   const security = countSecurityUpdates(set);
-  return { text: `${set.changes.length} installed${security === 0 ? '' : `, ${security} of them security`}`, set };
+  const verb = upgrade.status === 'done' ? 'installed' : 'to be installed first';
+  return { text: `${set.changes.length} ${verb}${security === 0 ? '' : `, ${security} of them security`}`, set };
 }
 
 function formatPackageNames({ changes }: PackageSet): readonly string[] {
@@ -96,7 +106,7 @@ interface AffectedGuest {
 }
 
 /** Lists the guests that left the node, were moved to free capacity, were stopped for the reboot, or go down with the node. */
-function listAffectedGuests(state: RunState, node: string): readonly AffectedGuest[] {
+function listAffectedGuests(state: RunState, node: string, stopping: Announcement['stopping']): readonly AffectedGuest[] {
   const changes = state.temporaryChanges.flatMap((change): readonly (AffectedGuest & { readonly vmid: number })[] => {
     if (!('vmid' in change) || (change.home !== node && !('onBehalfOf' in change && change.onBehalfOf === node))) return [];
     const on = change.kind === 'guest-moved' ? { on: change.to } : {};
@@ -105,7 +115,10 @@ function listAffectedGuests(state: RunState, node: string): readonly AffectedGue
   const drain = state.steps.get(buildNodeStepId(node, 'drain'));
   const managed = (drain?.status === 'done' ? (drain.managed ?? []) : []).filter(({ on }) => on !== node);
   return [
-    ...changes.map((change) => ({ ...change, ...managed.find(({ vmid }) => vmid === change.vmid) })),
+    ...changes
+      .filter((change) => !stopping.some(({ vmid }) => vmid === change.vmid))
+      .map((change) => ({ ...change, ...managed.find(({ vmid }) => vmid === change.vmid) })),
+    ...stopping.map(({ title }) => ({ title, text: `${title} will be down during the reboot` })),
     ...managed
       .filter(({ vmid }) => !changes.some((change) => change.vmid === vmid))
       .map(({ title, on }) => ({ title, on, text: `${title} was moved from ${node} to ${on} by the HA manager` })),

@@ -12,7 +12,7 @@ import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../model/time/active-duration.ts';
 import { isMachineStep, getStepKindWithoutStage } from '../model/plan/step.ts';
-import type { RunState } from '../engine/journal/run-state.ts';
+import { findUpcomingReboot, type RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
@@ -52,6 +52,10 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       return event.isPreparing === true ? undefined : buildRestartMessage(state, event.step, at);
     case 'step.acting':
       return buildRestartMessage(state, event.step, at);
+    case 'reboot.announced': {
+      const reboot = findUpcomingReboot(event.node, state);
+      return reboot && buildRebootNotification(state, reboot, at, event);
+    }
     case 'run.paused': {
       const drain = event.code === 'node.drained' ? getDrainStatus(state) : undefined;
       if (drain !== undefined) return buildNodeDrainedNotification(state, drain, at);
@@ -353,7 +357,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
 
 function buildRestartMessage(state: RunState, id: string, atMs: number): NotificationMessage | undefined {
   const step = state.steps.get(id)?.step;
-  if (step?.kind === 'reboot') return buildRebootNotification(state, step, atMs);
+  if (step?.kind === 'reboot') return state.announcedReboot === step.node ? undefined : buildRebootNotification(state, step, atMs);
   if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getStepKindWithoutStage(step.kind) !== 'restart')
     return undefined;
   return {
@@ -368,7 +372,7 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
 
 /**
  * Announces the restart of a device again when a run resumes. That is needed if a safety check paused the run after the first announcement
- * but before the restart. A node's reboot is announced only once its checks have passed.
+ * but before the restart. A node's reboot is announced only once its checks have passed, or its guests are about to stop.
  */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;

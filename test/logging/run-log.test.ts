@@ -114,6 +114,13 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     ],
   ],
   'step.acting': [[{ type: 'step.acting', step: 'pve/pve1/reboot' }, 'info', 'pve/pve1/reboot: checks passed']],
+  'reboot.announced': [
+    [
+      { type: 'reboot.announced', node: 'pve1', condition: { release: '9.1.2', pools: 'none', root: '', storages: '' }, stopping: [] },
+      'info',
+      'pve1: announcing its reboot before its guests stop',
+    ],
+  ],
   'step.abandoned': [
     [{ type: 'step.abandoned', step: 'pve/pve1/reboot', effect: 'none' }, 'info', 'pve/pve1/reboot: given up (it had no effect)'],
   ],

@@ -1,4 +1,4 @@
-/** Listeners turn the events of a run into notifications and metrics. They never delay the run or make it fail. */
+/** Listeners turn the events of a run into notifications and metrics. They never make it fail, and delay it only where it asks to wait for them. */
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { Alarm, NotificationMessage } from '../../model/notifications/message.ts';

@@ -165,6 +165,8 @@ function reduceEvent(
     case 'step.acting':
       updateRunningStep(steps, event.step, { held: undefined });
       return {};
+    case 'reboot.announced':
+      return { announcedReboot: event.node };
     case 'step.abandoned':
       if (event.effect === 'none') updateRunningStep(steps, event.step, { held: 'until-resumed' });
       else if (event.effect === 'went-down') updateRunningStep(steps, event.step, { wentDown: true });
@@ -284,6 +286,7 @@ function reduceEvent(
         paused: { ...reason, atMs: at, ...(isStepHeld ? { isStepHeld } : {}) },
         pauseCodes: [...new Set([...(state.pauseCodes ?? []), event.code])],
         ...(event.code === 'node.drained' ? { drainedAtMs: at } : {}),
+        ...(state.announcedReboot === undefined ? {} : { announcedReboot: undefined }),
       };
     }
     case 'run.finished':

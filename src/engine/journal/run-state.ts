@@ -9,7 +9,7 @@ import type { TemporaryGuestChange, TemporaryChange } from '../../model/run/temp
 import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { ClockPeriod } from '../../model/time/clock-changes.ts';
-import type { Step, StepId } from '../../model/plan/step.ts';
+import { buildNodeStepId, type RebootStep, type Step, type StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
@@ -55,6 +55,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly haActions: readonly HaAction[];
   /** The packages that upgrades have taken on beyond those of their steps, oldest first. */
   readonly addedPackages: readonly RunEventPayload<'packages.added'>[];
+  /** The last node whose reboot was announced before its guests stopped. A pause calls that off. */
+  readonly announcedReboot?: string | undefined;
   /** The steps that were running when their machine's turn was given up. They are no longer in `steps`. */
   readonly droppedSteps: readonly StepState[];
   /** The hook commands that have started, oldest first. */
@@ -234,4 +236,15 @@ export function listActiveGuestMoves({ guests }: Pick<RunState, 'guests'>): read
 /** Returns the moves of one guest, oldest first. */
 export function listMovesOfGuest({ guests }: Pick<RunState, 'guests'>, vmid: number): readonly GuestMove[] {
   return guests.filter((move) => move.vmid === vmid);
+}
+
+/** Returns the node's reboot if it has not been requested yet. Before the node's upgrade, that is the reboot that the plan expects. */
+export function findUpcomingReboot(node: string, { steps, plan }: Pick<RunState, 'steps' | 'plan'>): RebootStep | undefined {
+  const reboot = steps.get(buildNodeStepId(node, 'reboot'));
+  if (reboot?.step.kind === 'reboot') {
+    const isAhead = reboot.status === 'waiting' || (reboot.status === 'in-flight' && reboot.held !== undefined);
+    return isAhead ? reboot.step : undefined;
+  }
+  if (steps.get(buildNodeStepId(node, 'upgrade'))?.status !== 'waiting') return undefined;
+  return plan?.nodePlans.find((other) => other.node === node)?.steps.find((step): step is RebootStep => step.kind === 'reboot');
 }

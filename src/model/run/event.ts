@@ -3,6 +3,7 @@
  * missing in older journals.
  */
 import type { AcceptedFinding } from './acceptance.ts';
+import type { PreRebootSummary } from '../cluster/node-summary.ts';
 import type { Finding } from './finding.ts';
 import type { GuestIdentity } from '../guests/guest.ts';
 import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
@@ -118,6 +119,13 @@ export type RunEvent =
     }
   /** The step's last checks have passed. This event is written right before the step makes its change. */
   | { readonly type: 'step.acting'; readonly step: StepId }
+  /** The node's reboot is announced ahead of its last checks, because the `stopping` guests may be needed to deliver the message. */
+  | {
+      readonly type: 'reboot.announced';
+      readonly node: string;
+      readonly condition: PreRebootSummary;
+      readonly stopping: readonly { readonly vmid: number; readonly title: string }[];
+    }
   /** The run gives up on an unfinished step, and has found out how far the step got. */
   | ({ readonly type: 'step.abandoned'; readonly step: StepId } & PartialStepResult)
   /** The upgrade that is about to start on this machine installs these packages too, or these versions instead of the planned ones. */

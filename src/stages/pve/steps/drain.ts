@@ -18,6 +18,7 @@ import {
   prefetchMigrationPreconditions,
 } from '../migration/precondition-cache.ts';
 import { beginRound, createSession, type Session } from '../migration/session.ts';
+import { announceReboot } from './announce-reboot.ts';
 import {
   assessPendingHaMaintenance,
   callOffHaMaintenance,
@@ -44,6 +45,8 @@ export const drainHandler: StepHandler<DrainStep> = {
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     const goal = { goal: 'off-node', step } as const;
     const session = createDrainSession(step, context);
+    // The guest decisions ask for requests, the window and the alerts again after this wait.
+    if (step.sparesStopped !== true) await announceReboot(step.node, 'shutdown', context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
     if (result.kind === 'reached') return;
     const obstacles = (await evaluateIfReadable((situation) => listDrainObstacles(step, situation), session)) ?? [];

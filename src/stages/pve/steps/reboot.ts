@@ -43,6 +43,7 @@ import { readStorageDependencies } from '../discovery/dependencies.ts';
 import { readGuestsOnNode, readNodeBootState } from '../discovery/live-guests.ts';
 import { findPresentCeph, getHostFacts, isAutostartingGuests, listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
+import { announceReboot } from './announce-reboot.ts';
 import { handOverCephDaemons } from './ceph-handover.ts';
 import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
@@ -93,9 +94,10 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     }
     if (trial !== undefined) await rearmKernelTrialBoot(node, trial, bootId, context);
     let cluster = await assertSafeToReboot(node, context);
+    const hasWaited = await announceReboot(node, 'reboot', context);
     // While tasks are running, a guest may be starting on or migrating to this node without having a process yet. The whole cluster is
-    // therefore checked again.
-    if (!state.isQuiet) {
+    // therefore checked again, as it is after a wait.
+    if (!state.isQuiet || hasWaited) {
       await context.refreshClusterState();
       cluster = await assertSafeToReboot(node, context);
     }
