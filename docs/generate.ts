@@ -57,7 +57,7 @@ const keyGroups: readonly (readonly [title: string, keys: readonly string[]])[] 
     ],
   ],
   ['Nodes', ['nodes']],
-  ['Guests', ['guests', 'return_guests', 'backups']],
+  ['Guests', ['guests', 'return_guests', 'storage_servers', 'backups']],
   ['Machines', ['machines', 'certificates', 'exporters', 'prometheus', 'alertmanager']],
   ['Hooks', ['hooks']],
   ['Messages', ['receivers', 'announce_runs', 'web_address', 'metrics']],

@@ -80,6 +80,12 @@
 # (mapping to a value in one of several formats)
 #machines: {}
 
+# The servers of storages whose entry in `storage.cfg` does not show them, such as `{ tank: 192.0.2.5 }`. Each
+# is an address or host name, or a list. `none` says that the storage survives the restart of any one machine. A
+# shared storage of a type that proxroll does not know needs an entry. See `docs/dependencies.md`.
+# (mapping to a value in one of several formats)
+#storage_servers: {}
+
 # Whether guests must have a backup (`vzdump`, also to Proxmox Backup Server) before anything is patched.
 #backups:
 

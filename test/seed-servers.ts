@@ -1,5 +1,5 @@
 /** Turns guests of a random world into backup, storage and name servers. Any guest can be one: a VM or a container, with or without HA. */
-import { getGuestIpAddress } from '../sim/guests/guest.ts';
+import { getGuestIpAddress, listGuestAddresses } from '../sim/guests/guest.ts';
 import type { RandomStream } from '../sim/runtime/random.ts';
 import type { ClientWorkSpec, GuestSpec, OsSpec } from '../sim/world/spec.ts';
 import type { SeedWorld } from './seed-world.ts';
@@ -36,10 +36,12 @@ export function addStorageServer(drawn: SeedWorld, stream: RandomStream): SeedWo
   const guests = getSection(drawn.config, 'guests');
   const policies = { ...getSection(guests, 'by_vmid'), ...Object.fromEntries(stopped.map(([vmid]) => [vmid, 'shutdown'])) };
   const { world } = replaceGuests(drawn, [server, ...consumers.map(([vmid, guest]): GuestEntry => [vmid, { ...guest, storage: 'nas' }])]);
+  const type = stream.pick(['nfs', 'nfs', 'nvmeof', 'truenasplugin', 'custom']);
+  const named = type === 'custom' ? { storage_servers: { nas: listGuestAddresses(Number(server[0]), server[1])[0] } } : {};
   return {
     ...drawn,
-    world: { ...world, storages: { ...world.storages, nas: { type: 'nfs', servedBy: Number(server[0]) } } },
-    config: { ...drawn.config, guests: { ...guests, by_vmid: policies } },
+    world: { ...world, storages: { ...world.storages, nas: { type, shared: true, servedBy: Number(server[0]) } } },
+    config: { ...drawn.config, ...named, guests: { ...guests, by_vmid: policies } },
   };
 }
 

@@ -296,7 +296,7 @@ export class SimPmxcfs {
   #storageCfg(): string {
     return this.#world.storages.all
       .map(({ id, type, content, shared, configuredServer: server, nodes }) => {
-        const named = server === undefined ? '' : `\tserver ${server}\n`;
+        const named = server === undefined ? '' : formatServerOption(type, server);
         const path = type === 'dir' ? `\tpath ${getStorageFolder(id)}\n` : '';
         const pool = type === 'lvmthin' ? `\tthinpool ${id}\n\tvgname pve\n` : '';
         const where = nodes === undefined ? '' : nodes.length === 0 ? '\tdisable 1\n' : `\tnodes ${nodes.join(',')}\n`;
@@ -304,4 +304,12 @@ export class SimPmxcfs {
       })
       .join('');
   }
+}
+
+/** The type `custom` stands for a plugin whose options proxroll does not know. */
+function formatServerOption(type: string, server: string): string {
+  const host = server.includes(':') ? `[${server}]` : server;
+  if (type === 'nvmeof') return `\tportals ${host}:4420\n`;
+  if (type === 'truenasplugin') return `\ttn_discovery_portal ${host}:3260\n`;
+  return `\t${type === 'custom' ? 'appliance' : 'server'} ${server}\n`;
 }

@@ -4,7 +4,7 @@
  */
 import { mayGuestBeRunning, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
-import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import { listServersOfStorage, type ClusterState } from '../model/cluster/cluster-state.ts';
 import { listGuestPathMounts, listGuestShares, type NetworkShare } from '../model/cluster/mounts.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { leadsThroughGuest, listNodesRoutedToQdevice } from './routers.ts';
@@ -42,12 +42,15 @@ export function hostRefersToMachine(host: string, { name, addresses }: MachineId
 }
 
 /**
- * Lists the network storages with their servers. A share that a node mounts for a guest outside of storage.cfg counts as a storage too,
+ * Lists the network storages with their servers, once for each portal. A share that a node mounts for a guest outside of storage.cfg counts as a storage too,
  * under the name of its source. That name contains a colon or a slash, so it cannot be the id of another storage.
  */
 export function listStorageServers(cluster: ServerTopology): readonly { readonly storage: string; readonly server: string }[] {
   const shares = listShares(cluster).map(({ source, server }) => [source, server] as const);
-  return [...new Map([...Object.entries(cluster.storageServers ?? {}), ...shares])].map(([storage, server]) => ({ storage, server }));
+  const configured = Object.keys(cluster.storageServers ?? {}).flatMap((storage) =>
+    listServersOfStorage(storage, cluster).map((server) => [storage, server] as const),
+  );
+  return [...configured, ...new Map(shares)].map(([storage, server]) => ({ storage, server }));
 }
 
 export interface NodeShare extends NetworkShare {
@@ -71,7 +74,11 @@ function isServer(server: string, machine: MachineIdentity, { serverLocations = 
 
 /** Lists the storages of the cluster whose server is this machine. */
 export function listStoragesServedByMachine(machine: MachineIdentity, cluster: ServerTopology): readonly string[] {
-  return listStorageServers(cluster).flatMap(({ storage, server }) => (isServer(server, machine, cluster) ? [storage] : []));
+  return listStoragesByServer(cluster, (server) => isServer(server, machine, cluster));
+}
+
+function listStoragesByServer(cluster: ServerTopology, matches: (server: string) => boolean): readonly string[] {
+  return [...new Set(listStorageServers(cluster).flatMap(({ storage, server }) => (matches(server) ? [storage] : [])))];
 }
 
 /** Lists the shares that nodes mount for guests outside of storage.cfg, and that this machine serves or routes for them. */
@@ -88,9 +95,7 @@ export function listStoragesProvidedByMachine(machine: MachineIdentity, cluster:
   const routed = (cluster.routes ?? []).filter(
     (route) => route.purpose === 'storage' && leadsThroughGuest(route, machine.vmid) && (node === undefined || route.from === node),
   );
-  return listStorageServers(cluster).flatMap(({ storage, server }) =>
-    isServer(server, machine, cluster) || routed.some(({ to }) => to === server) ? [storage] : [],
-  );
+  return listStoragesByServer(cluster, (server) => isServer(server, machine, cluster) || routed.some(({ to }) => to === server));
 }
 
 /** Lists the storages and shares without which a guest stalls on its current node. */

@@ -3,6 +3,7 @@ import { formatShortList, pluralize } from '../model/text/format.ts';
 import type { CephStopSafety } from '../model/cluster/ceph.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import { formatNodeConnections, type NodeConnection } from './routers.ts';
+import { describeUnidentifiedStorage, suggestNamingStorageServer, type UnidentifiedStorage } from './unidentified-storages.ts';
 
 /** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
 export type MachineDependency = ProvidedService & {
@@ -13,6 +14,8 @@ export type MachineDependency = ProvidedService & {
 type ProvidedService =
   /** The machine is a storage server. `consumers` holds the display names of the running guests that have disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
+  /** The machine may be the server of a storage whose type is unknown. */
+  | { readonly kind: 'unidentified-storage'; readonly storage: UnidentifiedStorage }
   /** The machine is the quorum device, or the router to it. `requiredVotes` is missing if no quorate node is reachable. */
   | { readonly kind: 'quorum'; readonly remainingVotes: number; readonly requiredVotes?: number; readonly isRouter?: true }
   /** The machine is a router. `connections` are those between nodes that have no other route. */
@@ -83,6 +86,10 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
           transient: false,
         },
       ];
+    }
+    case 'unidentified-storage': {
+      const { storage } = dependency;
+      return [{ why: `it may serve ${describeUnidentifiedStorage(storage)}`, fix: suggestNamingStorageServer(storage), transient: false }];
     }
     case 'quorum': {
       const { remainingVotes, requiredVotes = Number.POSITIVE_INFINITY } = dependency;

@@ -3,7 +3,7 @@
  * route to them. Names and IP addresses stay as they are. MAC addresses only tie an address to a guest, so the copy has its own.
  */
 import { isIP } from 'node:net';
-import type { ClusterState, StorageServerLocation } from '../../../src/model/cluster/cluster-state.ts';
+import { listServersOfStorage, type ClusterState, type StorageServerLocation } from '../../../src/model/cluster/cluster-state.ts';
 import type { NetworkShare, PathMount } from '../../../src/model/cluster/mounts.ts';
 import type { NetworkRoute } from '../../../src/model/cluster/routes.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
@@ -57,8 +57,11 @@ function isAnsweringFromOutside({ server, node, vmid }: StorageServerLocation, {
   );
 }
 
+/** A simulated storage has one server. Of several portals, that is one which goes down with a node or a guest. */
 function getStorageServer(storage: string, cluster: ClusterState): Pick<StorageSpec, 'server' | 'servedBy'> {
-  const server = cluster.storageServers?.[storage];
+  const servers = listServersOfStorage(storage, cluster);
+  const inside = cluster.serverLocations?.find(({ server, node, vmid }) => servers.includes(server) && (node ?? vmid) !== undefined);
+  const server = inside?.server ?? servers[0];
   if (server === undefined) return {};
   const { vmid } = cluster.serverLocations?.find((location) => location.server === server) ?? {};
   return { server: getSimulatedServer(server, cluster), ...omitUndefined({ servedBy: vmid }) };

@@ -9,7 +9,7 @@ import { holdPathsSchema, machineSchema } from './machines.ts';
 import type { WithConfigSource } from '../source.ts';
 import { parseQuantity } from '../parsing/quantity.ts';
 import { receiverSchema, defaultReceivers, isHttpUrlWithoutLogin } from './receivers.ts';
-import { absolutePathSchema, configEntryNameSchema, machineNameSchema, userNameSchema } from './value-schemas.ts';
+import { absolutePathSchema, configEntryNameSchema, hostSchema, machineNameSchema, userNameSchema } from './value-schemas.ts';
 import { cleanUpModes, guestsSchema } from './guests.ts';
 import { booleanKey, enumKey, integerKey, unlimited } from './key-builders.ts';
 import { attemptsSchema, deadlinesSchema, limitsSchema } from './limits.ts';
@@ -20,6 +20,12 @@ import type { KernelWaitPolicy } from '../../model/cluster/kernel-waits.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
+
+const storageServersSchema = z
+  .union([z.literal('none'), hostSchema, z.array(hostSchema).min(1)], {
+    error: 'must be an address or a host name, a list of them, or none',
+  })
+  .transform((value): readonly string[] => [value].flat().filter((server) => server !== 'none'));
 
 const webAddressRequirement = 'must be auto, or the URL of the Proxmox VE web interface, such as https://pve.example.org:8006';
 
@@ -64,6 +70,12 @@ export const keysSchema = z.strictObject({
     .default({})
     .describe(
       'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
+    ),
+  storage_servers: z
+    .record(z.string().regex(/^[a-z][\w.-]*$/i, 'must be the id of a storage, such as tank'), storageServersSchema)
+    .default({})
+    .describe(
+      'The servers of storages whose entry in `storage.cfg` does not show them, such as `{ tank: 192.0.2.5 }`. Each is an address or host name, or a list. `none` says that the storage survives the restart of any one machine. A shared storage of a type that proxroll does not know needs an entry. See `docs/dependencies.md`.',
     ),
   backups: z
     .strictObject({

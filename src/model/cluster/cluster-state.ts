@@ -39,7 +39,9 @@ export interface ClusterState {
   readonly mappings?: QueryResult<readonly ResourceMappingFacts[]>;
   /** Maps each SDN network that is restricted to some nodes to the names of those nodes. */
   readonly networkNodes?: Readonly<Record<string, readonly string[]>>;
-  readonly storageServers?: Readonly<Record<string, string>>;
+  readonly storageServers?: StorageServers;
+  /** Maps each storage whose server neither storage.cfg nor `storage_servers` names to its type, if proxroll does not know that type. */
+  readonly unknownStorageTypes?: Readonly<Record<string, string>>;
   /** Tells which node or guest hosts the server of each storage that guests depend on. */
   readonly serverLocations?: readonly StorageServerLocation[];
   /** The network shares behind the paths that guests use, for each node. It is missing if no guest uses a path. */
@@ -71,6 +73,13 @@ export interface ClusterState {
   readonly leadNodeTrial?: LeadNodeTrial;
   /** The holder of the cluster-wide lock, which may be this run. */
   readonly lock: QueryResult<'free' | ClusterLockHolder>;
+}
+
+/** Maps each network storage to the address or name of its server, or to a list if it has several portals. */
+export type StorageServers = Readonly<Record<string, string | readonly string[]>>;
+
+export function listServersOfStorage(storage: string, { storageServers = {} }: Pick<ClusterState, 'storageServers'>): readonly string[] {
+  return Object.hasOwn(storageServers, storage) ? [storageServers[storage] ?? []].flat() : [];
 }
 
 /** Where a storage server runs. `node` and `vmid` are both missing if the server is outside the cluster. */

@@ -1,12 +1,35 @@
 /** Decides whether a machine must be skipped because the cluster or its guests cannot do without it. The plan and the inventory both ask. */
 import type { Config } from '../../config/schema.ts';
+import { guestToMachineIdentity } from '../../gates/dependencies.ts';
 import { formatNodeConnections, listNodeConnectionsThroughGuest } from '../../gates/routers.ts';
+import {
+  describeUnidentifiedStorage,
+  listStoragesPossiblyServed,
+  mayServeUnidentifiedStorage,
+  suggestNamingStorageServer,
+} from '../../gates/unidentified-storages.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { findStorageConsumerObstacle, type StorageConsumers } from './storage-consumers.ts';
 
 export function findDependencyObstacle(consumers: StorageConsumers, cluster: ClusterState, config: Config): SkipReason | undefined {
-  return findRoutingObstacle(consumers.machine.vmid, cluster) ?? findStorageConsumerObstacle(consumers, cluster, config);
+  return (
+    findRoutingObstacle(consumers.machine.vmid, cluster) ??
+    findStorageConsumerObstacle(consumers, cluster, config) ??
+    findUnidentifiedStorageObstacle(consumers, cluster, config)
+  );
+}
+
+/** The guests that are shut down for the machine may be such a server too. */
+function findUnidentifiedStorageObstacle(
+  { machine, guests }: StorageConsumers,
+  cluster: ClusterState,
+  config: Config,
+): SkipReason | undefined {
+  const [storage] = listStoragesPossiblyServed([machine, ...guests.map(guestToMachineIdentity)], cluster, config);
+  if (storage === undefined) return undefined;
+  const who = mayServeUnidentifiedStorage(machine, storage) ? 'this machine' : 'a guest that stops for this machine';
+  return { why: `${who} may serve ${describeUnidentifiedStorage(storage)}`, remedy: suggestNamingStorageServer(storage) };
 }
 
 /** Even an upgrade that restarts only a VPN or routing daemon would split the cluster. */

@@ -160,8 +160,8 @@ function findStorageRisk(
     const node = nodes.find(({ name }) => name === guest.node);
     if (node === undefined) return false;
     return listStoragesUsedByGuest(guest, cluster).some((storage) => {
-      const server = listStorageServers(cluster).find((one) => one.storage === storage)?.server;
-      return cephStorages.has(storage) ? isCephCut : server !== undefined && losesServer(node, server);
+      const servers = listStorageServers(cluster).filter((one) => one.storage === storage);
+      return cephStorages.has(storage) ? isCephCut : servers.some(({ server }) => losesServer(node, server));
     });
   };
   const affected = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);

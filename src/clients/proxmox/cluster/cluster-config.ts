@@ -8,6 +8,7 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { splitAndSortList } from '../../core/lenient-json.ts';
 import { parseHaConfig, type HaConfig } from './ha-config.ts';
 import { getValue, isSet, parseSections, type Section } from './section-config.ts';
+import { findStorageServers, type StorageServerConfig } from './storage-servers.ts';
 import { groupGrepLinesByFile } from './pmxcfs.ts';
 import { rawQuery, createUnparsableOutputError, type Query } from '../../core/query.ts';
 import { isSharedStorageType, type StorageConfig } from '../pvesh.ts';
@@ -20,13 +21,11 @@ export interface ReplicationJob {
   readonly enabled: boolean;
 }
 
-export interface ClusterConfig extends HaConfig {
+export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly mappings: readonly ResourceMappingFacts[];
   readonly replication: readonly ReplicationJob[];
   /** Maps each SDN network to the nodes that have it. A network is omitted if its zone is not restricted to certain nodes. */
   readonly networkNodes: Readonly<Record<string, readonly string[]>>;
-  /** Maps each enabled network storage (NFS, SMB, GlusterFS, iSCSI or a backup server) to the address or name of its server. */
-  readonly storageServers: Readonly<Record<string, string>>;
   /** The folders of the directory storages, apart from the installer's `/var/lib/vz`. Any of them may be on a share from fstab. */
   readonly storageFolders: readonly { readonly storage: string; readonly path: string }[];
   /** The folder of each directory mapping on each of its nodes. */
@@ -84,7 +83,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
       replication: sections('replication.cfg').flatMap(parseReplicationJob),
       ...parseHaConfig(sections('ha/rules.cfg'), sections('ha/groups.cfg'), sections('ha/resources.cfg')),
       networkNodes: mapNetworksToNodes(sections('sdn/zones.cfg'), sections('sdn/vnets.cfg')),
-      storageServers: findStorageServers(sections('storage.cfg')),
+      ...findStorageServers(sections('storage.cfg')),
       storageFolders: sections('storage.cfg').flatMap(parseStorageFolder),
       mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
       thinPools: sections('storage.cfg').flatMap(parseThinPool),
@@ -177,21 +176,6 @@ function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippe
     return path === undefined ? [] : [[storage.id, `${path.replace(/(?<!\/)\/+$/, '')}/${customDir ?? 'snippets'}`] as const];
   });
   return { local: '/var/lib/vz/snippets', ...Object.fromEntries(folders) };
-}
-
-/**
- * Maps each network storage to its server. iSCSI and ZFS over iSCSI storages give the server in `portal`, possibly with a port. An LVM
- * storage on an iSCSI LUN refers to the iSCSI storage in `base` (`STORAGE:VOLUME`), and so depends on the same server.
- */
-function findStorageServers(storages: readonly Section[]): ClusterConfig['storageServers'] {
-  return Object.fromEntries(
-    storages.flatMap((storage) => {
-      const baseId = getValue(storage, 'base')?.split(':')[0];
-      const source = storages.find(({ id }) => id === baseId) ?? storage;
-      const server = getValue(source, 'server') ?? getValue(source, 'portal')?.replace(/^\[(.*)\](:\d+)?$|^([^:]+):\d+$/, '$1$3');
-      return server === undefined || isSet(storage, 'disable') ? [] : [[storage.id, server] as const];
-    }),
-  );
 }
 
 function parseStorageFolder(storage: Section): ClusterConfig['storageFolders'] {

@@ -11,6 +11,7 @@ import {
 } from '../../../gates/dependencies.ts';
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
 import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../../gates/routers.ts';
+import { listStoragesPossiblyServed } from '../../../gates/unidentified-storages.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
@@ -52,11 +53,17 @@ export async function readStorageDependencies(
     // running.
     if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
   }
-  return [knownValue({ kind: 'storage', consumers })];
+  const unidentified = listStoragesPossiblyServed(machines, cluster, context.runtime.config);
+  return [
+    knownValue({ kind: 'storage', consumers }),
+    ...unidentified.map((storage) => knownValue({ kind: 'unidentified-storage', storage } as const)),
+  ];
 }
 
 function mayServeStorage(machine: MachineIdentity, cluster: ClusterState): boolean {
-  const mayHaveMissedServer = cluster.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
+  const mayHaveMissedServer =
+    Object.keys(cluster.unknownStorageTypes ?? {}).length > 0 ||
+    cluster.serverLocations?.some(({ stoppedVmids }) => stoppedVmids !== undefined) === true;
   return mayHaveMissedServer || listUnreadStorageFacts(cluster).length > 0 || listStoragesProvidedByMachine(machine, cluster).length > 0;
 }
 

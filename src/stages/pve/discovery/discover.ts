@@ -110,7 +110,7 @@ async function readCluster(
       reachable,
       previous?.pathMounts,
     ).then((pathMounts) =>
-      locateStorageServers({ ...getClusterSettings(view.cluster), guests: view.guests, pathMounts }, reachable, view.macs),
+      locateStorageServers({ ...getClusterSettings(view.cluster, runtime.config), guests: view.guests, pathMounts }, reachable, view.macs),
     ),
     locateNameServers(resolvers, view, local, runtime.ports, previous?.nameServers),
     readThinPools(view, reachable, runtime.config),
@@ -124,7 +124,7 @@ async function readCluster(
     guests: mapQueryResult(guests.guests, (all) => withVmMemorySetting(all, runtime.config.vm_memory)),
     storages: guests.storages,
     ha: guests.ha,
-    ...getClusterSettings(guests.cluster),
+    ...getClusterSettings(guests.cluster, runtime.config),
     ...servers,
     ...buildRouteFacts(network, storageRoutes, view.macs, previous?.routes),
     ...nameServers,

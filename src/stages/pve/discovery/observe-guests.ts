@@ -1,4 +1,6 @@
 /** Reads the guests, storages and HA state from the cluster file system. */
+import type { StorageServerConfig } from '../../../clients/proxmox/cluster/storage-servers.ts';
+import type { Config } from '../../../config/schema.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ClusterConfig, ReplicationJob } from '../../../clients/proxmox/cluster/cluster-config.ts';
 import { parseGuestStatus, type ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
@@ -17,7 +19,7 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
-import type { HaFacts, ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { listServersOfStorage, type HaFacts, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Host, Shell } from '../../../ports/shell.ts';
 import { tryQueries, tryRead } from './try-read.ts';
 
@@ -76,15 +78,27 @@ function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaF
 /** Picks the settings that proxroll needs from the cluster's configuration files. */
 export function getClusterSettings(
   clusterConfig: QueryResult<ClusterConfig>,
-): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
+  config: Pick<Config, 'storage_servers'>,
+): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'unknownStorageTypes' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
   return {
     mappings: mapQueryResult(clusterConfig, ({ mappings }) => mappings),
-    ...(clusterConfig.known ? { networkNodes: clusterConfig.value.networkNodes, storageServers: clusterConfig.value.storageServers } : {}),
+    ...(clusterConfig.known ? { networkNodes: clusterConfig.value.networkNodes, ...addNamedServers(clusterConfig.value, config) } : {}),
     ...(clusterConfig.known && clusterConfig.value.crs !== undefined ? { crs: clusterConfig.value.crs } : {}),
     ...(clusterConfig.known && clusterConfig.value.migrationNetwork !== undefined
       ? { migrationNetwork: clusterConfig.value.migrationNetwork }
       : {}),
     ...(clusterConfig.known && clusterConfig.value.maxWorkers !== undefined ? { maxWorkers: clusterConfig.value.maxWorkers } : {}),
+  };
+}
+
+/** `storage_servers` only adds servers, so that it cannot remove the protection of one that storage.cfg names. */
+function addNamedServers(found: StorageServerConfig, { storage_servers: named }: Pick<Config, 'storage_servers'>): StorageServerConfig {
+  const added = Object.entries(named)
+    .filter(([, servers]) => servers.length > 0)
+    .map(([storage, servers]) => [storage, [...new Set([...listServersOfStorage(storage, found), ...servers])]] as const);
+  return {
+    storageServers: { ...found.storageServers, ...Object.fromEntries(added) },
+    unknownStorageTypes: Object.fromEntries(Object.entries(found.unknownStorageTypes).filter(([id]) => !Object.hasOwn(named, id))),
   };
 }
 

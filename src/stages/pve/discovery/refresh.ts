@@ -65,7 +65,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
     guests: knownValue(guests),
     storages: view.storages,
     ha: view.ha,
-    ...getClusterSettings(view.cluster),
+    ...getClusterSettings(view.cluster, context.runtime.config),
   };
   for (const move of listNewHaMoves(context.state(), cluster)) await context.record(move);
   const ageS = measureAge(readTimeline(context), previous.takenAtMs).ms / 1000;

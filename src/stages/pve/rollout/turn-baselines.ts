@@ -76,7 +76,7 @@ interface HostedServer {
  */
 async function locateRemainingServers(node: string, cluster: ClusterState, context: RunContext): Promise<readonly HostedServer[]> {
   const located = new Set(cluster.serverLocations?.map(({ server }) => server));
-  const servers = [...new Set(Object.values(cluster.storageServers ?? {}))].filter(
+  const servers = [...new Set(Object.values(cluster.storageServers ?? {}).flat())].filter(
     (server) => !located.has(server) && !server.startsWith('-'),
   );
   if (servers.length === 0) return [];

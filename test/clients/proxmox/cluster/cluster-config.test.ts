@@ -139,6 +139,35 @@ test('an LVM storage on an iSCSI LUN has the server of that LUN', () => {
   assert.deepEqual(storageServers, { vms: '192.0.2.60', san: '192.0.2.60' });
 });
 
+test('reads every portal of NVMe and TrueNAS storages', () => {
+  const { storageServers, unknownStorageTypes } = read({
+    'storage.cfg': [
+      'nvmeof: fast\n\tportals 192.0.2.5:4420,[2001:db8::5]:4420;192.0.2.5:4421 192.0.2.15\n\tcontent none',
+      'lvm: on-fast\n\tvgname fast\n\tbase fast:nvme-uuid.1\n\tshared 1',
+      'truenasplugin: tank\n\ttn_api_host 192.0.2.106\n\ttn_discovery_portal 192.0.2.6:3260\n\ttn_portals 192.0.2.16:3260, 192.0.2.6',
+      'truenasplugin: older\n\tapi_host 192.0.2.107\n\tdiscovery_portal 192.0.2.7:3260',
+      'nfs: six\n\tserver 2001:db8::8',
+    ].join('\n\n'),
+  });
+  const fast = ['192.0.2.5', '2001:db8::5', '192.0.2.15'];
+  assert.deepEqual(storageServers, { fast, 'on-fast': fast, tank: ['192.0.2.6', '192.0.2.16'], older: '192.0.2.7', six: '2001:db8::8' });
+  assert.deepEqual(unknownStorageTypes, {});
+});
+
+test('lists the enabled storages that have an unknown type and name no server', () => {
+  const { unknownStorageTypes } = read({
+    'storage.cfg': [
+      'vendor: array\n\taddress 192.0.2.9',
+      'lvm: on-array\n\tvgname array\n\tbase array:lun-1',
+      'vendor: named\n\tserver 192.0.2.9',
+      'vendor: off\n\tdisable',
+      'rbd: ceph\n\tpool vms',
+      'lvm: plain\n\tvgname data\n\tshared 1',
+    ].join('\n\n'),
+  });
+  assert.deepEqual(unknownStorageTypes, { array: 'vendor', 'on-array': 'vendor' });
+});
+
 test('reads the snippets folder of every file storage, including the implicit one', () => {
   const { snippetFolders } = read({
     'storage.cfg': [

@@ -8,13 +8,19 @@ import {
   listUnreadStorageFacts,
 } from '../../../../gates/dependencies.ts';
 import { forecastStorageOutages, type GuestOutcomeInStorageOutage, type StorageOutage } from '../../../../gates/storage-outage.ts';
+import {
+  describeUnidentifiedStorage,
+  listUnidentifiedStorages,
+  mayServeUnidentifiedStorage,
+  suggestNamingStorageServer,
+} from '../../../../gates/unidentified-storages.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
 import { formatSuggestedFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { listGuestPathMounts } from '../../../../model/cluster/mounts.ts';
-import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, isKnownToBeRunning, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { isHaManagedGuest, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { isHaManagedGuest, chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { buildGuestPolicyFix } from '../guests/policy-fixes.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 
@@ -38,8 +44,37 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
   const unread = (leaving.length === 0 ? [] : listUnreadStorageFacts(cluster)).map(({ node, what, why }) =>
     buildReadFailureFinding(node, `cannot read ${what} on ${node}`, why),
   );
-  return [...unlocated, ...unread, ...(context.scope.when === 'start' ? describeUnidentifiedAutomounts(cluster) : []), ...outages];
+  const automounts = context.scope.when === 'start' ? describeUnidentifiedAutomounts(cluster) : [];
+  const unidentified = describeUnidentifiedStorages(
+    leaving.map(({ name }) => name),
+    context,
+  );
+  return [...unlocated, ...unread, ...automounts, ...unidentified, ...outages];
 };
+
+/** An unknown server blocks the run only if a guest that may be that server would stop. */
+function describeUnidentifiedStorages(
+  leaving: readonly string[],
+  { cluster, config }: PreflightContext,
+): readonly FindingWithoutCheckName[] {
+  return (leaving.length === 0 ? [] : listUnidentifiedStorages(cluster, config)).map((unidentified) => {
+    const stopping = valueOrDefault(cluster.guests, []).filter(
+      (guest) =>
+        leaving.includes(guest.node) &&
+        mayGuestBeRunning(guest) &&
+        evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind) &&
+        mayServeUnidentifiedStorage(guestToMachineIdentity(guest), unidentified),
+    );
+    const candidates = stopping.length > 0 ? stopping.map(formatGuestTitle) : leaving;
+    return {
+      severity: stopping.length > 0 ? 'blocker' : 'warning',
+      subject: 'cluster',
+      headline: `cannot tell which machine serves storage ${unidentified.storage}`,
+      evidence: `the run interrupts ${formatShortList(candidates)}, which may serve ${describeUnidentifiedStorage(unidentified)}`,
+      advice: suggestNamingStorageServer(unidentified),
+    };
+  });
+}
 
 function describeUnidentifiedAutomounts(cluster: ClusterState): readonly FindingWithoutCheckName[] {
   return valueOrDefault(cluster.guests, [])

@@ -15,6 +15,11 @@ import { listFailuresAgainst } from '../../../../gates/guest-failures.ts';
 import type { CanaryFailure } from '../../../../model/cluster/canary-record.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
+import {
+  describeUnidentifiedStorage,
+  listStoragesPossiblyServed,
+  suggestNamingStorageServer,
+} from '../../../../gates/unidentified-storages.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../../../../model/guests/guest.ts';
 import { guestKinds } from '../../../../model/packages/guest-runtime.ts';
@@ -91,15 +96,20 @@ function describeCanariesInUse(context: PreflightContext): readonly FindingWitho
     .filter(({ guest }) => !willEvacuate(guest.node) || !evacuationRestartsGuest(getMethod(guest), guest.kind))
     .flatMap(({ guest }): readonly FindingWithoutCheckName[] => {
       const consumers = listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).filter((one) => getMethod(one) !== 'leave');
-      if (consumers.length === 0) return [];
+      const [unidentified] = listStoragesPossiblyServed([guestToMachineIdentity(guest)], cluster, config);
+      if (consumers.length === 0 && unidentified === undefined) return [];
       const title = formatGuestTitle(guest);
       return [
         {
           severity: 'blocker',
           subject: title,
           headline: `the canary ${title} cannot be restarted while other guests need it for their storage`,
-          evidence: `it provides the storage for ${formatShortList(consumers.map(formatGuestTitle))}`,
-          advice: 'name another guest in guests.canaries, or stop those guests before the run',
+          ...(unidentified !== undefined && consumers.length === 0
+            ? { evidence: `it may serve ${describeUnidentifiedStorage(unidentified)}`, advice: suggestNamingStorageServer(unidentified) }
+            : {
+                evidence: `it provides the storage for ${formatShortList(consumers.map(formatGuestTitle))}`,
+                advice: 'name another guest in guests.canaries, or stop those guests before the run',
+              }),
         },
       ];
     });

@@ -1,6 +1,6 @@
 /** Advises on a shared storage that no node can reach. Its cause is on none of the nodes that report it. */
 import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../../gates/dependencies.ts';
-import type { ClusterState, StorageFacts } from '../../../../model/cluster/cluster-state.ts';
+import { listServersOfStorage, type ClusterState, type StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getGuestCliTool, type GuestKind } from '../../../../model/guests/guest.ts';
 
 interface GuestStatus {
@@ -33,8 +33,8 @@ export function explainStorageOutage(
       `storage ${storage} needs ${formatGuestTitle(guest)}, which is stopped: run ${getGuestCliTool(guest.kind)} start ${guest.vmid} on ${guest.node}`,
   );
   if (starts.length > 0) return { advice: starts.join('; '), stoppedProviders };
-  const server = cluster.storageServers?.[storage];
-  if (server === undefined || own.length < 2) return undefined;
+  const server = listServersOfStorage(storage, cluster).join(', ');
+  if (server === '' || own.length < 2) return undefined;
   return {
     advice: `make storage ${storage} available again, because no node reaches it; check its server ${server} and the route to it`,
     stoppedProviders,
