@@ -19,6 +19,35 @@ export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): rea
 }
 
 /**
+ * Puts the guests that are shut down in the order of Proxmox VE's `stopall`, which asks the highest VMID of each start order first. The
+ * guests that migrate keep their places.
+ */
+export function sortShutdownsByVmid(queued: readonly GuestFacts[], cluster: ClusterState, config: Config): readonly GuestFacts[] {
+  return sortSubset(
+    queued,
+    (guest) => chooseEvacuationMethod(guest, cluster, config) === 'shutdown',
+    (a, b) => b.vmid - a.vmid,
+  );
+}
+
+/**
+ * Puts the guests that only need a start in the order of Proxmox VE's `startall`, which begins with the lowest VMID of each start order.
+ * The others keep their places.
+ */
+export function sortStartsByVmid<T extends { readonly guest: GuestFacts; readonly need: string }>(queued: readonly T[]): readonly T[] {
+  return sortSubset(
+    queued,
+    ({ need }) => need === 'start',
+    (a, b) => a.guest.vmid - b.guest.vmid,
+  );
+}
+
+function sortSubset<T>(items: readonly T[], isSelected: (item: T) => boolean, compare: (a: T, b: T) => number): readonly T[] {
+  const sorted = items.filter(isSelected).sort(compare);
+  return items.map((item) => (isSelected(item) ? sorted.shift() : undefined) ?? item);
+}
+
+/**
  * Returns whether the guest may be evacuated now. A migration can start at any time. A shutdown waits until all migrations are done and all
  * guests with a later start order have stopped, because those guests may depend on this one.
  *
