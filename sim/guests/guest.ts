@@ -305,6 +305,7 @@ export class SimGuest {
   }
 
   setUidIfMissing(uid: string): void {
+    if (/(^|,)uid=/.test(this.#extra['meta'] ?? '')) return;
     this.#extra = { uid, ...this.#extra };
     this.#text = undefined;
   }
@@ -322,8 +323,11 @@ export class SimGuest {
     if (this.template) lines['template'] = '1';
     if (this.#lock !== undefined) lines['lock'] = this.#lock;
     for (const { key, storage, volume, bytes } of this.disks) lines[key] ??= `${storage}:${volume},size=${Math.ceil(bytes / GiB)}G`;
+    // A scenario gives the `uid` as a key of its own, but Proxmox VE stores it inside `meta`.
+    const { uid, ...extra } = this.#extra;
     // Proxmox VE stores no size with a detached disk, so the one in the world's description is known only to the storage.
-    for (const [key, value] of Object.entries(this.#extra)) lines[key] = key.startsWith('unused') ? value.replace(/,size=\w+/, '') : value;
+    for (const [key, value] of Object.entries(extra)) lines[key] = key.startsWith('unused') ? value.replace(/,size=\w+/, '') : value;
+    if (uid !== undefined) lines['meta'] = [lines['meta'] ?? [], `uid=${uid}`].flat().join(',');
     return Object.fromEntries(Object.entries(lines).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 

@@ -151,7 +151,7 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
     ...omitUndefined({
       machine: getPropertyStringUnnamedValue(values.get('machine') ?? '', 'type'),
       hugepages: values.get('hugepages'),
-      uid: /^[\w-]{1,64}$/.exec(values.get('uid') ?? '')?.[0],
+      uid: /^[\w-]{1,64}$/.exec(getPropertyStringValue(values.get('meta') ?? '', 'uid') ?? '')?.[0],
       agent: kind === 'qemu' ? values.get('agent') : undefined,
       createdAtMs: parseInteger(getPropertyStringValue(values.get('meta') ?? '', 'ctime'), 1000),
       balloonBytes: parseInteger(values.get('balloon'), 1024 ** 2),

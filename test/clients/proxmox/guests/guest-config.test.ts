@@ -263,7 +263,10 @@ test('a CPU type in args overrides the configured one', () => {
   assert.equal(parseGuestConfig('qemu', ['cpu: x86-64-v3', 'args: -device x-cpu host']).cpuType, 'x86-64-v3');
 });
 
-test('reads the uid of the current configuration only', () => {
-  assert.equal(parseGuestConfig('lxc', ['uid: k3j9x0q2m5n8b1v4c7z6']).uid, 'k3j9x0q2m5n8b1v4c7z6');
-  assert.equal(parseGuestConfig('lxc', ['cores: 1', '[before]', 'uid: k3j9x0q2m5n8b1v4c7z6']).uid, undefined);
+test('reads the uid from the meta line of the current configuration only', () => {
+  const uid = 'k3j9x0q2m5n8b1v4c7z6';
+  assert.equal(parseGuestConfig('qemu', [`meta: creation-qemu=11.1.3,ctime=1795000000,rtime=1795000000123,uid=${uid}`]).uid, uid);
+  assert.equal(parseGuestConfig('lxc', [`meta: uid=${uid},rtime=1795000000123`]).uid, uid);
+  assert.equal(parseGuestConfig('qemu', ['meta: creation-qemu=9.2.0,ctime=1760000000']).uid, undefined);
+  assert.equal(parseGuestConfig('lxc', ['cores: 1', '[before]', `meta: uid=${uid}`]).uid, undefined);
 });
