@@ -36,13 +36,14 @@ export const backupServerTasksQuery: Query<readonly BackupServerTask[]> = jsonQu
 );
 
 /** Calls the PBS API locally as root. Source: `man proxmox-backup-debug`. */
-export function pbsApiGetCommand(path: string): ShellCommand {
+export function pbsApiGetCommand(path: string, syncDirection?: 'push'): ShellCommand {
   return readOnlyCommand(
     commandTimeoutsMs.guestTool,
     'proxmox-backup-debug',
     'api',
     'get',
     assertNotCliOption(path),
+    ...(syncDirection === undefined ? [] : ['--sync-direction', syncDirection]),
     '--output-format',
     'json',
   );
@@ -62,8 +63,8 @@ const jobsSchema = z.array(
   }),
 );
 
-function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledStorageServerJob[]> {
-  return jsonQuery(pbsApiGetCommand(path), jobsSchema, (jobs) =>
+function scheduledJobsQuery(path: string, jobType: string, syncDirection?: 'push'): Query<readonly ScheduledStorageServerJob[]> {
+  return jsonQuery(pbsApiGetCommand(path, syncDirection), jobsSchema, (jobs) =>
     jobs.flatMap(({ store = '', disable, 'next-run': atS }) =>
       atS === undefined || disable === true ? [] : [{ what: `${jobType} of ${store}`, atMs: atS * 1000 }],
     ),
@@ -75,4 +76,6 @@ export const pbsScheduledJobsQueries = {
   verifications: scheduledJobsQuery('/admin/verify', 'verification'),
   prunings: scheduledJobsQuery('/admin/prune', 'pruning'),
   syncs: scheduledJobsQuery('/admin/sync', 'sync'),
+  // Without the option, only pull jobs are listed. Releases before 3.3 have no push jobs and reject the option, so this is a query of its own.
+  pushes: scheduledJobsQuery('/admin/sync', 'push sync', 'push'),
 };

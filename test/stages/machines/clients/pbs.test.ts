@@ -58,6 +58,14 @@ test('ignores disabled and unscheduled jobs', () => {
   ]);
 });
 
+test('asks for push jobs separately, because the server lists only pull jobs by default', () => {
+  const { syncs, pushes } = pbsScheduledJobsQueries;
+  assert.equal(syncs.command.argv.join(' '), 'proxmox-backup-debug api get /admin/sync --output-format json');
+  assert.equal(pushes.command.argv.join(' '), 'proxmox-backup-debug api get /admin/sync --sync-direction push --output-format json');
+  const jobs = [{ id: 'offsite', store: 'tank', 'sync-direction': 'push', 'next-run': 1_760_050_000 }];
+  assert.deepEqual(parsed(pushes, JSON.stringify(jobs)), [{ what: 'push sync of tank', atMs: 1_760_050_000_000 }]);
+});
+
 test('reads the fingerprint as the server prints it', () => {
   assert.equal(parsed(pbsFingerprintQuery, 'Subject: CN=pbs\nFingerprint (sha256): aa:0b:cc\nPublic key bits: 4096\n'), 'aa:0b:cc');
 });
