@@ -4,12 +4,15 @@
  */
 import type { StorageFacts } from '../model/cluster/cluster-state.ts';
 import { findThinPoolProblem, type ThinPoolUsage } from '../model/cluster/thin-pool.ts';
+import type { GuestVolume } from '../model/guests/guest.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import { formatBytes } from '../model/text/format.ts';
 
 export interface PoolFacts {
   readonly node: string;
   readonly storage: string;
+  /** The space that a snapshot takes at once. It is set only for a preallocated storage, where nothing else needs room. */
+  readonly snapshotBytes?: number;
   readonly usage: QueryResult<{ readonly freeBytes: number; readonly thinPool?: ThinPoolUsage }>;
 }
 
@@ -27,13 +30,27 @@ export function allocatesOnWrite({ plugin }: Pick<StorageFacts, 'plugin'>): bool
   return !preallocatedTypes.includes(plugin);
 }
 
+/**
+ * Returns the space that a snapshot of these volumes allocates at once. On thick LVM, each qcow2 disk gets a new volume of its full size.
+ * Other disks there cannot have snapshots.
+ */
+export function getSnapshotAllocationBytes(
+  { plugin, storage }: Pick<StorageFacts, 'plugin' | 'storage'>,
+  volumes: readonly GuestVolume[],
+): number {
+  if (plugin !== 'lvm') return 0;
+  return volumes
+    .filter((one) => one.storage === storage && one.use === 'disk' && !one.key.startsWith('unused') && one.volume.endsWith('.qcow2'))
+    .reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+}
+
 /** A pool that is known to be short is reported before one that could not be read. */
 export function assessPoolSpace(pools: readonly PoolFacts[], reserveBytes: number, downloadBytes: number): PoolVerdict {
   const verdicts = pools.map((pool) => assessPool(pool, reserveBytes + writtenBytesPerDownloadedByte * downloadBytes));
   return verdicts.find(({ kind }) => kind === 'short') ?? verdicts.find(({ kind }) => kind === 'unknown') ?? { kind: 'enough' };
 }
 
-function assessPool({ node, storage, usage }: PoolFacts, neededBytes: number): PoolVerdict {
+function assessPool({ node, storage, usage, snapshotBytes }: PoolFacts, neededBytes: number): PoolVerdict {
   const subject = `storage ${storage} on ${node}`;
   if (!usage.known)
     return {
@@ -42,6 +59,14 @@ function assessPool({ node, storage, usage }: PoolFacts, neededBytes: number): P
       remedy: `on ${node}: pvesm status; make storage ${storage} available on ${node}`,
     };
   const { freeBytes, thinPool } = usage.value;
+  if (snapshotBytes !== undefined)
+    return freeBytes >= snapshotBytes
+      ? { kind: 'enough' }
+      : {
+          kind: 'short',
+          why: `${subject} has ${formatBytes(freeBytes)} free, and a snapshot of this guest takes the full size of its disks, ${formatBytes(snapshotBytes)}`,
+          remedy: 'delete old snapshots or unused disks on that storage, enlarge it, or set snapshot: false for this guest',
+        };
   if (freeBytes < neededBytes)
     return {
       kind: 'short',

@@ -10,7 +10,7 @@ import type { Runtime, StagePlan } from '../../engine/runtime.ts';
 import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
-import { allocatesOnWrite, assessPoolSpace, type PoolFacts, type PoolVerdict } from '../../gates/pool-space.ts';
+import { allocatesOnWrite, assessPoolSpace, getSnapshotAllocationBytes, type PoolFacts, type PoolVerdict } from '../../gates/pool-space.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { listGuestDiskStorages } from '../../model/cluster/mounts.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
@@ -35,7 +35,7 @@ export async function skipGuestsOnFullPools(
 ): Promise<StagePlan> {
   const assess = async (steps: readonly Step[]): Promise<PoolVerdict> => {
     const first = steps.find(({ kind }) => writingWords.includes(getStepKindWithoutStage(kind))) as MachineStep | undefined;
-    return first === undefined ? { kind: 'enough' } : assessPoolsBeforeStep(first, cluster, runtime);
+    return first === undefined ? { kind: 'enough' } : assessPoolsBeforeStep(first, steps.some(isSnapshotStep), cluster, runtime);
   };
   const assessed = await Promise.all(plan.machines.map(async (machine) => ({ machine, verdict: await assess(machine.steps) })));
   const skipped = assessed.flatMap(({ machine, verdict }) =>
@@ -66,7 +66,7 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
   if (step.guest === undefined || isUpgraded) return;
   const { guests, storages } = await readGuestAndHaState(getLocalShell(context), context.runtime.ports.clock.now());
   const cluster = { ...context.getClusterState(), guests: knownValue(unwrapQueryResultOrThrow(guests)), storages };
-  const verdict = await assessPoolsBeforeStep(step, cluster, context.runtime);
+  const verdict = await assessPoolsBeforeStep(step, isSnapshotStep(step), cluster, context.runtime);
   if (verdict.kind === 'enough') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
   throw new PauseError('check.blocked', {
@@ -76,8 +76,13 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
   });
 }
 
+function isSnapshotStep({ kind }: Step): boolean {
+  return getStepKindWithoutStage(kind) === 'snapshot';
+}
+
 async function assessPoolsBeforeStep(
   step: MachineStep,
+  takesSnapshot: boolean,
   cluster: ClusterState,
   { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<PoolVerdict> {
@@ -86,7 +91,13 @@ async function assessPoolsBeforeStep(
   if (guest === undefined || reserveBytes === 0) return { kind: 'enough' };
   const inside = getGuestCommandTarget(guest, cluster, config);
   const local: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
-  const pools = await readPools(guest, cluster, inside.through === undefined ? local : { shell, host: inside.through.node }, local);
+  const pools = await readPools(
+    guest,
+    takesSnapshot,
+    cluster,
+    inside.through === undefined ? local : { shell, host: inside.through.node },
+    local,
+  );
   const verdict = assessPoolSpace(pools, reserveBytes, 0);
   const download = getStepKindWithoutStage(step.kind) === 'fetch' ? step.set : undefined;
   if (verdict.kind !== 'enough' || download === undefined || assessPoolSpace(pools, reserveBytes + ampleBytes, 0).kind === 'enough')
@@ -109,13 +120,25 @@ async function assessPoolsWithDownload(
   };
 }
 
-async function readPools(guest: GuestFacts, { storages }: ClusterState, node: HostShell, local: HostShell): Promise<readonly PoolFacts[]> {
+async function readPools(
+  guest: GuestFacts,
+  takesSnapshot: boolean,
+  { storages }: ClusterState,
+  node: HostShell,
+  local: HostShell,
+): Promise<readonly PoolFacts[]> {
   if (!guest.config.known) return [{ node: guest.node, storage: 'of this guest', usage: guest.config }];
   const pools: PoolFacts[] = [];
   for (const storage of listGuestDiskStorages(guest)) {
     const row = valueOrDefault(storages, []).find((candidate) => candidate.node === guest.node && candidate.storage === storage);
-    if (row !== undefined && !allocatesOnWrite(row)) continue;
-    pools.push({ node: guest.node, storage, usage: storages.known ? await readUsage(row, node, local) : storages });
+    const snapshotBytes = takesSnapshot && row !== undefined ? getSnapshotAllocationBytes(row, guest.config.value.volumes) : 0;
+    if (row !== undefined && !allocatesOnWrite(row) && snapshotBytes === 0) continue;
+    pools.push({
+      node: guest.node,
+      storage,
+      ...(snapshotBytes === 0 ? {} : { snapshotBytes }),
+      usage: storages.known ? await readUsage(row, node, local) : storages,
+    });
   }
   return pools;
 }
