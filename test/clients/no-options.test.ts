@@ -9,6 +9,7 @@ import { failOverCephDaemon } from '../../src/stages/pve/clients/ceph/daemons.ts
 import { daemonOkToStopQuery } from '../../src/stages/pve/clients/ceph/ok-to-stop.ts';
 import * as ceph from '../../src/stages/pve/clients/ceph/osd-map.ts';
 import { availablePackagesQuery } from '../../src/clients/apt/source-packages.ts';
+import { readAptProxies } from '../../src/clients/apt/proxies.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
 import { autostartContainersQuery } from '../../src/clients/linux/autostart.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
@@ -153,6 +154,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   requestHaServiceMigration: [(word) => ha.requestHaServiceMigration(at, word, 'x'), (word) => ha.requestHaServiceMigration(at, 'x', word)],
   requestHaServiceStateChange: [(word) => ha.requestHaServiceStateChange(at, word, 'started')],
   statPathsQuery: [(word) => statPathsQuery([word])],
+  readAptProxies: [(word) => readAptProxies(at, { proxies: [], proxyDetectors: [word] }).then(() => undefined)],
   proxpatchConfigQuery: [proxpatchConfigQuery],
   holdFilesQuery: [(word) => holdFilesQuery([word])],
   predictedInterfaceNamesQuery: [predictedInterfaceNamesQuery],

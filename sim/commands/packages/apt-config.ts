@@ -1,11 +1,15 @@
-/** Simulates `apt-config dump` for the proxy and for unattended upgrades. It prints nothing for an unset option (seen with apt 2.6). */
+/** Simulates `apt-config dump` for proxies and for unattended upgrades. It prints nothing for an unset option (seen with apt 2.6). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { readSimHostFile } from '../files/host-files.ts';
 
 export function simulateAptConfig(process: SimProcess): number {
   const file = readSimHostFile(process, '/etc/apt/apt.conf.d/proxy');
-  const value = file.found ? /^Acquire::http::Proxy "[^"]*";/m.exec(file.text)?.[0] : undefined;
-  if (value !== undefined) process.out(value);
+  // An option selects its whole subtree, in any letter case.
+  const subtrees = process.argv.slice(2).map((option) => `${option.toLowerCase()}::`);
+  for (const line of file.found ? file.text.split('\n') : []) {
+    const option = /^(\S+) "[^"]*";$/.exec(line)?.[1]?.toLowerCase();
+    if (option !== undefined && subtrees.some((subtree) => `${option}::`.startsWith(subtree))) process.out(line);
+  }
   const { installed } = process.node.apt;
   if (process.argv.includes('APT::Periodic::Unattended-Upgrade') && installed.has('unattended-upgrades'))
     process.out('APT::Periodic::Unattended-Upgrade "1";');

@@ -109,7 +109,10 @@ function listServices({ ports }: InspectedSystem): readonly string[] {
   });
 }
 
-/** Only the proxy's host is copied, because its URL may contain a password. */
-function buildProxyFile({ proxy }: InspectedSystem): Pick<OsSpec, 'files'> {
-  return URL.canParse(proxy) ? { files: { '/etc/apt/apt.conf.d/proxy': `Acquire::http::Proxy "http://${new URL(proxy).host}";\n` } } : {};
+/** Only each proxy's host is copied, because its URL may contain a password. */
+function buildProxyFile({ proxies }: InspectedSystem): Pick<OsSpec, 'files'> {
+  const lines = proxies
+    .filter((url) => URL.canParse(url))
+    .map((url, index) => `Acquire::http::Proxy${index === 0 ? '' : `::mirror${index}`} "http://${new URL(url).host}";\n`);
+  return lines.length === 0 ? {} : { files: { '/etc/apt/apt.conf.d/proxy': lines.join('') } };
 }

@@ -1,6 +1,7 @@
 /** Detects unattended-upgrades, which installs packages automatically. On Debian, installing it also enables it. */
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
 import { packagesOwningFilesQuery } from './dpkg.ts';
+import { aptProxyOptions, parseAptProxySettings, type AptProxySettings } from './proxies.ts';
 import { rawQuery, runQueries, textQuery, type Query } from '../core/query.ts';
 import { combineQueryResults, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 
@@ -10,19 +11,17 @@ export const unattendedUpgradesProgram = '/usr/bin/unattended-upgrade';
 
 const setting = 'APT::Periodic::Unattended-Upgrade';
 
-export interface AptSettings {
-  /** The URL of apt's HTTP proxy, or an empty string if none is configured. */
-  readonly proxy: string;
+export interface AptSettings extends AptProxySettings {
   /** This is true if apt's settings enable unattended-upgrades, whether or not it is installed. */
   readonly unattended: boolean;
 }
 
 /** Reads apt's proxy and unattended-upgrades settings. Source: `man apt-config`, seen with apt 2.6. */
 export const aptSettingsQuery: Query<AptSettings> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'apt-config', 'dump', 'Acquire::http::Proxy', setting),
+  readOnlyCommand(commandTimeoutsMs.file, 'apt-config', 'dump', ...aptProxyOptions, setting),
   (text) => ({
-    proxy: /^Acquire::http::Proxy "([^"]*)";$/m.exec(text)?.[1] ?? '',
-    unattended: /^APT::Periodic::Unattended-Upgrade "[1-9a-z]/m.test(text),
+    ...parseAptProxySettings(text),
+    unattended: /^APT::Periodic::Unattended-Upgrade "[1-9a-z]/im.test(text),
   }),
 );
 

@@ -23,8 +23,8 @@ export interface InspectedSystem {
   readonly addresses: readonly string[];
   /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
   readonly ports: readonly string[];
-  /** The proxy URL that apt uses, or empty if there is none. It may contain a password. */
-  readonly proxy: string;
+  /** The URLs of the proxies that apt may use. They may contain passwords. */
+  readonly proxies: readonly string[];
   readonly lacksAgent: boolean;
   readonly isUnattended: boolean;
 }

@@ -222,7 +222,7 @@ async function planStage(
       return [[machine, { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) }] as const];
     }),
   );
-  const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? [inspection.proxy] : []));
+  const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? inspection.proxies : []));
   const onlyRestarts = runtime.config.upgrade === 'none';
   const planOne = async (machine: MachineToPatch, inspection: PatchableMachineInspection): Promise<PlannedMachine | SkipReason> => {
     const identity = identities.get(machine) ?? inspection.identity;

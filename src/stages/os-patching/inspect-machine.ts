@@ -2,6 +2,7 @@
  * Inspects a guest or another machine that is not a node: its operating system, its pending updates, and anything that prevents patching
  * it.
  */
+import { readAptProxies } from '../../clients/apt/proxies.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import { upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import {
@@ -97,8 +98,8 @@ export type MachineInspection =
       readonly identity: MachineNetworkIdentity;
       /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
-      /** The proxy URL that apt uses, or empty if there is none. */
-      readonly proxy: string;
+      /** The URLs of the proxies that apt may use. */
+      readonly proxies: readonly string[];
       readonly lacksAgent: boolean;
       /** True if unattended-upgrades also installs packages on this machine. */
       readonly isUnattended: boolean;
@@ -266,7 +267,7 @@ async function inspectReachableMachine(
     rebootRequesters: valueOrDefault(rebootRequesters, []),
     identity,
     ports: listening,
-    proxy: settings.known ? settings.value.proxy : '',
+    proxies: settings.known ? await readAptProxies({ shell: ports.shell, host }, settings.value) : [],
     isUnattended:
       settings.known && settings.value.unattended && valueOrDefault(await isUnattendedUpgradesActive({ shell: ports.shell, host }), false),
     lacksAgent: nonApt === undefined && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
