@@ -1,4 +1,4 @@
-intent: A node that was lost while another one is emptied must not be chosen for its guests, least of all for one that is shut down for its way
+intent: A node that is lost while another one is emptied must get no guest, and no guest may be shut down for a turn that cannot continue
 world: three-nodes
 due: [pve3]
 guests:
@@ -13,4 +13,4 @@ expect:
   run: paused
   pause: check.blocked
   nodes: { pve3: { reboots: 0, packages-pending: 11 } }
-  guests: { 101: { running: true }, 103: { running: true, interruptions: 1, on: pve1 }, 104: { running: true, interruptions: 0, on: pve1 } }
+  guests: { 101: { running: true }, 103: { running: true, interruptions: 0, on: pve3 }, 104: { running: true, interruptions: 0, on: pve3 } }
