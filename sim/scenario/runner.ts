@@ -528,7 +528,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
 /** Returns the last printed line about each reason for this ending. A process that leaves a paused run alone does not repeat it. */
 function selectProblemsOfEnding(printed: readonly PrintedProblem[], ending: ScenarioEnding): readonly PrintedProblem[] {
   const headlines = 'why' in ending ? [ending.why] : (ending.blockers ?? [ending.headline]);
-  return [...new Set(headlines)].flatMap((headline) => printed.filter((problem) => problem.headline === headline).slice(-1));
+  // The log puts the machine's name before a headline that lacks it.
+  const matches = (problem: PrintedProblem, headline: string | undefined): boolean =>
+    problem.headline === headline || problem.headline.replace(/^\S+: /, '') === headline;
+  return [...new Set(headlines)].flatMap((headline) => printed.filter((problem) => matches(problem, headline)).slice(-1));
 }
 
 /** A node may stay drained for days, so the delays of a drain scenario do not count towards the time limit. */
