@@ -86,8 +86,13 @@ export const webUiResultLayout = { ...finding, facts: { lastStart: lastStartLayo
 export const commandOutputLayout = { plan: planLayout, findings: finding } as const;
 
 const eventLayout = {
-  rollback: { inherited: temporaryChangeLayout },
-  handover: { rollback: { inherited: temporaryChangeLayout }, plan: planLayout, findings: finding, accepted: finding },
+  rollback: { inherited: temporaryChangeLayout, openShutdowns: temporaryChangeLayout },
+  handover: {
+    rollback: { inherited: temporaryChangeLayout, openShutdowns: temporaryChangeLayout },
+    plan: planLayout,
+    findings: finding,
+    accepted: finding,
+  },
   change: temporaryChangeLayout,
   plan: planLayout,
   ...pause,

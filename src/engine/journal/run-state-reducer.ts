@@ -93,7 +93,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
         phase: 'running',
         pauses: [],
         waves: [],
-        temporaryChanges: began.rollback?.inherited ?? [],
+        temporaryChanges: [...(began.rollback?.inherited ?? []), ...(began.rollback?.openShutdowns ?? [])],
         hooks: [],
         warnings: [],
         resumes: 0,

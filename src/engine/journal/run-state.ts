@@ -198,8 +198,9 @@ export function findLastHaTarget({ haActions }: Pick<RunState, 'haActions'>, vmi
 }
 
 /** Returns where a guest of the node `turn` is, as far as the journal of that node's HA maintenance shows. */
-export function getHaLocation({ haActions }: Pick<RunState, 'haActions'>, vmid: number, turn: string): string {
-  return findLastHaTarget({ haActions: haActions.filter((action) => action.turn === turn) }, vmid) ?? turn;
+export function getHaLocation({ haActions, rollback }: Pick<RunState, 'haActions' | 'rollback'>, vmid: number, turn: string): string {
+  const inherited = rollback?.node === turn ? rollback.haLocations?.[vmid] : undefined;
+  return findLastHaTarget({ haActions: haActions.filter((action) => action.turn === turn) }, vmid) ?? inherited ?? turn;
 }
 
 /** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */

@@ -11,6 +11,7 @@ import { describePlanDifferences } from '../../model/plan/plan-facts.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
 import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
+import { isReportedAsStopping } from '../../model/run/temporary-change.ts';
 import { planLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock } from '../journal/counter.ts';
@@ -91,7 +92,8 @@ export async function beginRunAfterHandover(
   const run = generateRunId(clock, random, (name) => names.has(name));
   const { inherited: _predicted, ...rest } = resolved;
   const inherited = listChangesToHandOver(replaced, resolved);
-  const rollback = inherited.length === 0 ? rest : { ...rest, inherited };
+  const openShutdowns = replaced.temporaryChanges.filter((change) => isReportedAsStopping(change) && !inherited.includes(change));
+  const rollback = { ...rest, ...(inherited.length === 0 ? {} : { inherited }), ...(openShutdowns.length === 0 ? {} : { openShutdowns }) };
   const protectedGuests = listProtectedGuests(runtime.config);
   const began = {
     type: 'run.began' as const,

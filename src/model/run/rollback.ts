@@ -39,6 +39,10 @@ export type Rollback = (KernelRollback | PackageRollback) & {
   readonly rejects: readonly RejectedVersion[];
   /** The temporary changes that the replaced run has left in place, so that no guest returns to the node before it is verified. */
   readonly inherited?: readonly TemporaryChange[];
+  /** The changes of guests that the replaced run has asked to shut down and has stopped waiting for. They are restored if they stop. */
+  readonly openShutdowns?: readonly TemporaryChange[];
+  /** The nodes of the inherited HA guests when the rollback was admitted, by VMID. The rollback has not moved them there. */
+  readonly haLocations?: Readonly<Record<number, string>>;
   /** The node's state before the replaced run patched it. Its present state may already show the damage. */
   readonly baseline?: NodeHealthBaseline;
 };

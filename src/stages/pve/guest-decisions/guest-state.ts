@@ -53,6 +53,11 @@ export function deriveGuestState(journal: GuestJournal, vmid: number): GuestStat
   const change = findGuestChange(journal.run, vmid);
   const snapshot = findUnfinishedRollback(journal.run, vmid);
   if (snapshot !== undefined) return { state: 'rolling-back', snapshot };
+  // A rollback has no operation for a move home that the run before it has begun.
+  if (last === undefined && change?.kind === 'guest-moved' && change.askedAtMs !== undefined) {
+    const then = { state: 'mid-move', phase: 'move' } as const;
+    return { state: 'stopping', requestedAtMs: change.askedAtMs, node: change.to, wasDelivered: true, then };
+  }
   const phase = findOfflineMovePhase(moves);
   const resting: RestingGuestState = phase === undefined ? getStateOfChange(change) : { state: 'mid-move', phase };
   const request = findRequestInChange(change, last, journal) ?? findRequestInOperations(moves, change);

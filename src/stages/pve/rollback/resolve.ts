@@ -22,11 +22,12 @@ import { stripArchitecture, type PackageChange } from '../../../model/packages/p
 import { getKernelRejectionTarget, isKernelRejected, matchesPattern } from '../../../model/packages/rejection.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { NodeHealthBaseline, RejectedVersion } from '../../../model/plan/step.ts';
-import { knownValue } from '../../../model/query-result.ts';
+import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { findNamedKernel, formatRollbackCommand, type Rollback, type RollbackRequest } from '../../../model/run/rollback.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { discoverCluster } from '../discovery/discover.ts';
+import { listGuestsOfHaMaintenance } from '../discovery/ha-moves.ts';
 import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { chooseKernelRollback, type KernelRollbackFacts } from './choose-kernel.ts';
 import { choosePackageRollback, listSiblings } from './choose-packages.ts';
@@ -71,14 +72,26 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
     ? resolveKernel(shell, host.facts, cluster, history, { named, failed: listFailedKernels(cluster, config) })
     : resolvePackage(shell, request.package, host.facts, cluster, history));
   if (rollback.kind === 'refused' || history.replaced === undefined) return rollback;
-  return { ...rollback, ...describeInheritance(history.replaced, rollback) };
+  return { ...rollback, ...describeInheritance(history.replaced, rollback, cluster) };
 }
 
-function describeInheritance(replaced: RunState, rollback: Rollback): Pick<Rollback, 'inherited' | 'baseline'> {
+function describeInheritance(
+  replaced: RunState,
+  rollback: Rollback,
+  cluster: ClusterState,
+): Pick<Rollback, 'inherited' | 'haLocations' | 'baseline'> {
   const inherited = listChangesToHandOver(replaced, rollback);
+  const isInMaintenance = inherited.some(({ kind }) => kind === 'ha-maintenance');
+  const away = [
+    ...(isInMaintenance ? listGuestsOfHaMaintenance(rollback.node, replaced, cluster) : []),
+    ...valueOrDefault(cluster.guests, []).filter(({ vmid }) =>
+      inherited.some((change) => change.kind === 'ha-moved' && change.vmid === vmid),
+    ),
+  ].filter(({ node }) => node !== rollback.node);
   const isMidTurn = !replaced.nodesDone.some(({ node }) => node === rollback.node);
   return omitUndefined({
     inherited: inherited.length === 0 ? undefined : inherited,
+    haLocations: away.length === 0 ? undefined : Object.fromEntries(away.map(({ vmid, node }) => [vmid, node])),
     baseline: isMidTurn ? findBaseline(replaced, rollback.node) : undefined,
   });
 }

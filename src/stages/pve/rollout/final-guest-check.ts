@@ -220,6 +220,8 @@ function getPlannedLocations(
   // fly.
   const isPlanned = returnGuests || plan?.moves?.kind === 'planned';
   for (const { vmid, title, home } of listInheritedGuests(rollback)) places.set(vmid, returnGuests ? { title, planned: home } : { title });
+  for (const change of rollback?.openShutdowns ?? [])
+    if (change.kind === 'guest-moved') places.set(change.vmid, { title: change.title, planned: change.home });
   for (const { vmid, title, from } of moves) if (!places.has(vmid)) places.set(vmid, returnGuests ? { title, planned: from } : { title });
   for (const { vmid, ...place } of homes) places.set(vmid, isPlanned ? place : { title: place.title });
   if (!returnGuests && isPlanned)
