@@ -28,8 +28,8 @@ export function assessBootReadiness(input: BootReadinessInput): readonly BootFin
 }
 
 /**
- * Describes the EFI partitions that lack a kernel, if there are any. The firmware may boot from any partition, so each needs it. One that
- * no longer exists is tolerated while another remains.
+ * Describes the EFI partitions that lack a kernel, if there are any. The firmware may boot from any partition, so each needs it.
+ * A partition that no longer exists is tolerated while another remains.
  */
 export function describePartitionsLackingKernel(loader: BootLoader | undefined, kernel: string): string | undefined {
   if (loader?.kind !== 'managed') return undefined;

@@ -147,7 +147,7 @@ export interface NodeKernels {
   readonly changes: readonly PackageChange[];
 }
 
-/** Lists the pending kernels that have to wait. One that is older than an installed kernel does not boot, so it need not wait. */
+/** Lists the pending kernels that have to wait. A kernel older than an installed one does not boot, so it need not wait. */
 function listWaitingKernels(kernels: NodeKernels, lead: LeadNodeDecision): readonly string[] {
   if (kernels.node === lead.node && lead.keptKernel === undefined) return [];
   return listPendingKernels(kernels.changes).filter((kernel) => !hasKernelOrLater(listUsableKernels(kernels, lead), kernel));

@@ -33,7 +33,7 @@ function scriptUrlsQuery(path: string): Query<readonly string[]> {
 
 /**
  * Lists the URLs of all proxies that apt may use. A detection script is read instead of run, because inspecting a machine must have no
- * side effects. One that cannot be read is left out, which only affects the order of patching.
+ * side effects. A script that cannot be read is left out, which only affects the order of patching.
  */
 export async function readAptProxies(hostShell: HostShell, { proxies, proxyDetectors }: AptProxySettings): Promise<readonly string[]> {
   const detected = await Promise.all(proxyDetectors.map((path) => tryQuery(hostShell, scriptUrlsQuery(path))));

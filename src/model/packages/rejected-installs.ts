@@ -35,7 +35,7 @@ export function buildRejectionBaseline(rejections: readonly Rejected[], installe
  * Lists the rejected versions that have been installed since the baseline. A rejection that was made meanwhile has no baseline, so it
  * counts only for the changes that the step has planned.
  *
- * @param rejections Those in force now. One that was lifted meanwhile no longer counts.
+ * @param rejections The current rejections. A rejection that was lifted meanwhile no longer counts.
  */
 export function listRejectedInstalls(
   baseline: RejectionBaseline,

@@ -64,7 +64,7 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
 }
 
 /**
- * Chooses among the running kernel and the later ones. One that is rejected or has failed comes before the newest, which may be its fix.
+ * Chooses among the running kernel and the later ones. A rejected or failed kernel comes before the newest, which may be its fix.
  *
  * @param installed The kernels, newest first.
  */

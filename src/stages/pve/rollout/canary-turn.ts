@@ -19,7 +19,7 @@ import { buildCanaryStep, listPendingTurns, planCanarySteps, withCanarySteps } f
 import { isCanaryAccepted } from '../steps/canary-pauses.ts';
 
 /**
- * Adds the canaries to a node's fresh plan. One that the run's plan names stays in it, because a drain before a pause may have moved it.
+ * Adds the canaries to a node's fresh plan. A canary in the run's plan stays, because a drain before a pause may have moved it.
  *
  * @throws PauseError if the node would get an update that no canary has tried or is going to try.
  */
