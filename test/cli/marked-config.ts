@@ -117,6 +117,7 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
     },
     web_address: `https://${host('page')}:8006`,
     upgrade: 'security',
+    storage_servers: { [mark('storage')]: host('storagehost') },
     upgrade_also: [mark('also')],
     allow_removals: [mark('removal')],
     harmless_ceph_checks: [identifier('ceph').toUpperCase()],
