@@ -9,7 +9,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { readDependenciesDisruptedByRestart } from './dependencies.ts';
 import { locateStepGuest, getStepStartMs } from './guest-jobs.ts';
@@ -70,6 +70,15 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
   return { ...notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
 }
 
+/** A request does not count as failed if the machine reboots: its answer may have been lost, or an earlier request may have arrived. */
+async function requestSelfReboot(step: MachineStep, start: string, context: RunContext): Promise<void> {
+  try {
+    await scheduleReboot(getHostShell(context, step.node), context.state().run);
+  } catch (error) {
+    if (!isTransientError(error) || 'again' in (await probeSelfReboot(step, start, context))) throw error;
+  }
+}
+
 /** A machine that has not gone down is no worse off than before, so a timeout uses a code that never triggers a rollback. */
 const notRestarted = { yes: false, evidence: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
 
@@ -114,7 +123,7 @@ export const restartMachineHandler = defineMachineStep(
     dependencies: (step, { start }, context) => readDependenciesDisruptedByRestart(step, start, context),
     run: async (step, { start }, context) => {
       if ((await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery))) !== start) return;
-      if (step.guest === undefined) return scheduleReboot(getHostShell(context, step.node), context.state().run);
+      if (step.guest === undefined) return requestSelfReboot(step, start, context);
       await requestPowerGoal(buildRestartGoal(step, context), context);
     },
     probe: (step, { start }, context) =>
