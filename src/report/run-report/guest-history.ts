@@ -59,6 +59,7 @@ export function buildGuestHistories(state: RunState, entries: readonly JournalEn
     ...listHaEvents(state),
     ...listStepEvents(state, entries),
     ...listIndirectEvents(entries),
+    ...listUnfinishedRebootEvents(state),
   ];
   const known = new Set(events.map(({ vmid }) => vmid));
   const down = new Map(computeGuestDowntimes(state).map(({ vmid, ms }) => [vmid, ms]));
@@ -171,11 +172,22 @@ function listStepEvents(state: RunState, entries: readonly JournalEntry[]): read
   ];
 }
 
+/** Lists the guests that were left on a node whose reboot has begun, but was not seen to complete. */
+function listUnfinishedRebootEvents({ temporaryChanges, returned, steps, phase }: RunState): readonly GuestEvent[] {
+  return [...temporaryChanges, ...returned.map(({ change }) => change)].flatMap((change): readonly GuestEvent[] => {
+    if (change.kind !== 'guest-left' || phase === 'running') return [];
+    const { vmid, title, home } = change;
+    const reboot = steps.get(buildNodeStepId(home, 'reboot'));
+    if (reboot?.status !== 'in-flight' || reboot.held !== undefined) return [];
+    return [{ vmid, title, leg: { how: 'with-its-node', from: home, to: home, startedAtMs: reboot.startedAtMs, end: 'stayed' }, on: home }];
+  });
+}
+
 /** Returns true if the guest was asked to stop, and the run has not seen how that ended. */
 function hasOpenStopRequest(vmid: number, state: RunState): boolean {
   const stoppingOperations: readonly GuestOperation[] = ['shutdown', 'halt', 'restart-migration'];
   return (
-    listUnconfirmedStops(state).some((stop) => stop.vmid === vmid) ||
+    [...listUnconfirmedStops(state), ...listUnfinishedRebootEvents(state)].some((stop) => stop.vmid === vmid) ||
     listMovesOfGuest(state, vmid).some(
       ({ how, end, mayStop }) => mayStop === true || (end === 'under-way' && stoppingOperations.includes(how)),
     )
@@ -308,7 +320,7 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
     case 'restart':
       return `${when} restarted on ${historyEntry.from}${took}${stayed}`;
     case 'with-its-node':
-      return `${when} went down with ${historyEntry.from}`;
+      return `${when} ${historyEntry.end === 'arrived' ? 'went' : 'may have gone'} down with ${historyEntry.from}`;
     case 'up-again':
       return `${when} running again on ${historyEntry.to ?? historyEntry.from}`;
     case 'ha-manager':
