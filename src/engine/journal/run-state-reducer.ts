@@ -211,7 +211,8 @@ function reduceEvent(
     case 'change.reverted':
       if (event.rebootCalledOff === true && event.change.kind === 'osds-stopped')
         holdStepWithoutEvents(steps, buildNodeStepId(event.change.node, 'reboot'), true);
-      if ('vmid' in event.change) state.returned.push({ change: event.change, atMs: at });
+      if ('vmid' in event.change)
+        state.returned.push({ change: event.change, atMs: at, ...omitUndefined({ keptRunning: event.keptRunning }) });
       return {
         temporaryChanges: withoutChange(state.temporaryChanges, event.change),
         ...omitUndefined({ mayHaveAlerted: event.mayHaveAlerted }),

@@ -100,6 +100,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
 export interface ReturnedGuest {
   readonly change: TemporaryGuestChange;
   readonly atMs: number;
+  readonly keptRunning?: true;
 }
 
 /** A move by the HA manager. Without `to`, a container went down but was not seen on another node. */

@@ -159,6 +159,8 @@ export type RunEvent =
       readonly detail?: string;
       readonly gone?: true;
       readonly rebootCalledOff?: true;
+      /** Set if the guest's restart has failed without stopping it. */
+      readonly keptRunning?: true;
       /** Set if the timer of a reboot alert was already gone, so its node may have sent the alert. */
       readonly mayHaveAlerted?: true;
       /** Set if the move of a guest became permanent instead of being reverted, because this node runs a newer release. */

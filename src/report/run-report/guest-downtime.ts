@@ -232,9 +232,15 @@ function listCanaryOutages(state: TimedRun): readonly Outage[] {
     const fromMs = known.firstAtMs ?? known.startedAtMs;
     const requestedAtMs = state.changedAtMs[`guest/${vmid}`];
     const wasRequested = requestedAtMs !== undefined && isAtOrAfter(state.timeline, requestedAtMs, fromMs);
-    const wentDown = wasRequested && (!hasIgnoredShutdown(vmid, state) || wasFoundStopped(vmid, fromMs, state));
+    const keptRunning = hasIgnoredShutdown(vmid, state) || wasEveryRestartRefused(vmid, fromMs, state);
+    const wentDown = wasRequested && (!keptRunning || wasFoundStopped(vmid, fromMs, state));
     return wentDown ? [{ vmid, title, span: [fromMs, findRecoveryTimeMs(vmid, fromMs, state)] }] : [];
   });
+}
+
+function wasEveryRestartRefused(vmid: number, sinceMs: number, { returned, timeline }: TimedRun): boolean {
+  const closed = returned.filter(({ change, atMs }) => change.vmid === vmid && isAtOrAfter(timeline, atMs, sinceMs));
+  return closed.length > 0 && closed.every(({ keptRunning }) => keptRunning === true);
 }
 
 /** Returns when the guest was next seen running, or the time of the last journal entry if it is still down. */

@@ -2,6 +2,7 @@
 import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry, GuestOperation } from '../../model/run/event.ts';
+import { listInheritedGuests } from '../../model/run/rollback.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import { listMovesOfGuest, type RunState } from '../../engine/journal/run-state.ts';
@@ -207,6 +208,8 @@ function listIndirectEvents(entries: readonly JournalEntry[]): readonly GuestEve
     if (event.type === 'step.started' && !began.has(event.step)) began.set(event.step, at);
     if (event.type === 'guest.arrived') locations.set(event.vmid, event.on);
     if (event.type === 'ha.moved') locations.set(event.vmid, event.to);
+    if (event.type === 'run.began')
+      for (const change of listInheritedGuests(event.rollback)) if (change.kind === 'guest-left') left.set(change.vmid, change);
     if (event.type === 'change.made' && event.change.kind === 'guest-left') left.set(event.change.vmid, event.change);
     if (event.type === 'change.reverted' && 'vmid' in event.change) {
       const { change } = event;

@@ -129,7 +129,7 @@ export function recordChange(change: TemporaryGuestChange): GuestAction {
 
 export function closeChange(
   change: TemporaryGuestChange,
-  details: Pick<RunEventPayload<'change.reverted'>, 'detail' | 'gone' | 'staysOn'>,
+  details: Pick<RunEventPayload<'change.reverted'>, 'detail' | 'gone' | 'keptRunning' | 'staysOn'>,
 ): GuestAction {
   return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }

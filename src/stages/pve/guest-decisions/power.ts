@@ -199,7 +199,7 @@ function followFailedRestart(
     return end({ kind: 'waiting', waitingFor: 'the guest was asked to shut down but is still running', isUndisturbed: true });
   return end(
     { kind: 'job-failed', command: 'shutdown', guest, job },
-    closeChange(buildStoppedChange(guest), { detail: 'it is still running' }),
+    closeChange(buildStoppedChange(guest), { detail: 'it is still running', keptRunning: true }),
     ...removeOwnJob(guest, situation),
   );
 }

@@ -203,14 +203,14 @@ testGoal({ goal: 'restarted', guest: vm, sinceMs: minutesAgo(5) }, [
   [
     'gives up on a guest that ignores its shutdown',
     { journal, guests: up, jobs: { [vmUnit]: timeout }, ignoresShutdown: true },
-    'close 101: it is still running',
+    'close 101: it is still running keptRunning=true',
     removed('failed'),
     'job-failed: shutdown of 101: got timeout',
   ],
   [
     'gives up on the restart of a locked guest',
     { journal, guests: up, jobs: { [vmUnit]: locked } },
-    'close 101: it is still running',
+    'close 101: it is still running keptRunning=true',
     removed('failed'),
     'job-failed: shutdown of 101: VM is locked (backup)',
   ],
