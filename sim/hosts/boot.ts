@@ -182,11 +182,15 @@ export class BootSimulator {
   async #shutDown(node: SimNode, how: RebootVerb | 'poweroff'): Promise<void> {
     const world = this.#world;
     const { bootId } = node;
+    // A power failure ends the shutdown, which must not stop the guests of the next boot.
+    const hasBootedAgain = (): boolean => node.bootId !== bootId;
     const stopAll = (guests: readonly SimGuest[]) =>
       Promise.all(guests.map((guest) => world.guests.shutdown(guest, node, 180_000, 'node-reboot', true)));
     // pve-guests first stops the guests that HA does not manage. The LRM then handles its own guests, without a timeout.
     await stopAll(world.guests.upOn(node.name).filter((guest) => !world.ha.manages(guest)));
+    if (hasBootedAgain()) return;
     await world.ha.beforeShutdown(node);
+    if (hasBootedAgain()) return;
     await stopAll(world.guests.upOn(node.name));
     world.timers.after(world.around('boots', node.shutdownMs), () => {
       if (node.power !== 'stopping' || node.bootId !== bootId) return;
