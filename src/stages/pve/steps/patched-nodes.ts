@@ -14,7 +14,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
 import type { NodeHealthArea, NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
 import { redundancyStatusCommands } from '../../../model/cluster/storage-redundancy.ts';
-import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
+import { listKernelRecords, type KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
@@ -35,6 +35,8 @@ import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kerne
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;
+  /** The new kernel that the node runs. It may have booted it without the run, for example after a power failure. */
+  readonly newKernel: KernelRecord | undefined;
 }
 
 interface JudgedNode extends PatchedNode {
@@ -42,16 +44,20 @@ interface JudgedNode extends PatchedNode {
 }
 
 /** Lists the nodes that have passed their `rejoin` step. Journals of every release have the baseline there. */
-function listPatchedNodes(trials: Pick<ClusterState, 'updateTrials'>, context: RunContext): readonly PatchedNode[] {
+function listPatchedNodes(known: Partial<Pick<ClusterState, 'updateTrials' | 'nodes'>>, context: RunContext): readonly PatchedNode[] {
   const { steps, run, nodesDone } = context.state();
   return [...steps.values()].flatMap(({ step, status }) => {
     if (step.kind !== 'rejoin' || status !== 'done') return [];
     const { node, before: baseline } = step;
     const reboot = steps.get(buildNodeStepId(node, 'reboot'));
     const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
-    const record = listKernelRecords(trials).find((other) => other.node === node && other.run === run && other.kernel === kernel);
+    const records = listKernelRecords(known).filter((other) => other.node === node && other.run === run);
+    const record = records.find((other) => other.kernel === kernel);
+    const host = (known.nodes ?? context.getClusterState().nodes).find(({ name }) => name === node)?.host;
+    const running = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.running : undefined;
+    const newKernel = record ?? records.find((other) => other.kernel === running);
     const hasRebooted = reboot !== undefined || nodesDone.some((done) => done.node === node && done.rebooted);
-    return [{ node, baseline, record, hasRebooted }];
+    return [{ node, baseline, record, newKernel, hasRebooted }];
   });
 }
 
@@ -126,7 +132,7 @@ function isLasting({ area, kernelErrors }: NodeProblem): boolean {
 }
 
 function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: PatchedNode, context: RunContext): Finding {
-  const { node, record } = patched;
+  const { node, newKernel } = patched;
   if (isUnknown === true)
     return {
       check: 'node-health',
@@ -136,14 +142,14 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
       evidence: headline,
       advice: area === 'kernel-log' ? `check journalctl -k on ${node}, or set "kernel_errors: warn"` : `investigate the cause on ${node}`,
     };
-  const repair = area === 'ceph' ? findCephRepair(node, record !== undefined) : 'fix the problems listed above';
+  const repair = area === 'ceph' ? findCephRepair(node, newKernel !== undefined) : 'fix the problems listed above';
   return {
     check: 'node-health',
     severity: 'blocker',
     subject: node,
     headline: `${node} got worse after its update: ${headline}`,
     evidence: `${headline}; ${describeSuspects(patched, context)}`,
-    advice: record === undefined ? repair : `${repair}; ${formatKernelRollbackAdvice(record)}`,
+    advice: newKernel === undefined ? repair : `${repair}; ${formatKernelRollbackAdvice(newKernel)}`,
     ...omitUndefined({ key }),
   };
 }
@@ -154,8 +160,8 @@ function findCephRepair(node: string, hasNewKernel: boolean): string {
   return hasNewKernel ? inspect : `${inspect}; if a disk has failed, run ceph osd out ID and let Ceph recover`;
 }
 
-function describeSuspects({ node, record }: PatchedNode, context: RunContext): string {
-  if (record !== undefined) return formatSuspectPackages(record);
+function describeSuspects({ node, newKernel }: PatchedNode, context: RunContext): string {
+  if (newKernel !== undefined) return formatSuspectPackages(newKernel);
   const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
   const names = upgrade?.kind === 'upgrade' ? upgrade.set.changes.map(({ name }) => name) : [];
   return `suspect: ${names.length === 0 ? 'its reboot or maintenance' : formatShortList(names)}`;
@@ -266,7 +272,7 @@ export async function listFinalNodeProblems(context: RunContext): Promise<readon
 }
 
 async function reportProblems(judged: JudgedNode, context: RunContext): Promise<string> {
-  const { node, record, verdict } = judged;
+  const { node, newKernel, verdict } = judged;
   for (const { area, headline } of verdict.problems.filter(isLasting))
     await recordKernelFailure(node, { cause: area === 'boot' ? 'went-down' : 'errors', detail: headline }, context);
   const texts = verdict.problems.map(({ headline, kernelErrors, isUnknown }) => {
@@ -274,6 +280,6 @@ async function reportProblems(judged: JudgedNode, context: RunContext): Promise<
     return isUnknown === true ? `it could not be checked (${headline})` : headline;
   });
   const isWorse = verdict.problems.some(({ isUnknown }) => isUnknown !== true);
-  const blame = [describeSuspects(judged, context), ...(record === undefined ? [] : [formatKernelRollbackAdvice(record)])];
+  const blame = [describeSuspects(judged, context), ...(newKernel === undefined ? [] : [formatKernelRollbackAdvice(newKernel)])];
   return [...new Set(texts), ...(isWorse ? blame : [])].join('; ');
 }
