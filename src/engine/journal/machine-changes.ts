@@ -27,7 +27,7 @@ function getRollbackOutcome(machine: string, state: RunState): 'none' | 'seen' |
 }
 
 /** Extends the packages of a machine's upgrade step by those that were admitted right before it ran. */
-export function withAddedPackages(set: PackageSet, machine: string, { addedPackages }: RunState): PackageSet {
+export function withAddedPackages(set: PackageSet, machine: string, { addedPackages }: Pick<RunState, 'addedPackages'>): PackageSet {
   const added = addedPackages.flatMap(({ node, changes }) => (node === machine ? changes : []));
   if (added.length === 0) return set;
   return { ...set, changes: [...new Map([...set.changes, ...added].map((change) => [change.name, change])).values()] };
@@ -36,7 +36,8 @@ export function withAddedPackages(set: PackageSet, machine: string, { addedPacka
 export function getInstalledPackages(machine: string, state: RunState): InstalledPackages {
   const upgrade = findStep(state, machine, /^(dnf-|apk-)?upgrade$/);
   const planned = upgrade !== undefined && 'set' in upgrade.step ? upgrade.step.set : undefined;
-  if (upgrade === undefined || planned === undefined || wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
+  if (wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
+  if (upgrade === undefined || planned === undefined) return getPackagesOfEarlierAttempts(machine, state);
   if (getRollbackOutcome(machine, state) === 'unseen') return { extent: 'unknown', set: emptyPackageSet };
   if (upgrade.status === 'done') {
     // A machine's step keeps its original packages when the operator accepts further ones.
@@ -44,7 +45,15 @@ export function getInstalledPackages(machine: string, state: RunState): Installe
     return { extent: 'all', set: withAddedPackages(admitted ?? planned, machine, state) };
   }
   if (upgrade.status === 'in-flight' && upgrade.installed !== undefined) return { extent: 'part', set: upgrade.installed };
-  return { extent: getEffectiveStepStatus(upgrade) === 'waiting' ? 'none' : 'unknown', set: emptyPackageSet };
+  if (getEffectiveStepStatus(upgrade) === 'waiting') return getPackagesOfEarlierAttempts(machine, state);
+  return { extent: 'unknown', set: emptyPackageSet };
+}
+
+/** An interrupted upgrade may have installed packages, although its step has since been planned again or dropped. */
+function getPackagesOfEarlierAttempts(machine: string, state: RunState): InstalledPackages {
+  const addedPackages = state.addedPackages.filter(({ wereInstalled }) => wereInstalled === true);
+  const set = withAddedPackages(emptyPackageSet, machine, { addedPackages });
+  return set.changes.length === 0 ? { extent: 'none', set: emptyPackageSet } : { extent: 'part', set };
 }
 
 /** Returns how far the restart of a machine other than a node has got. It is `waiting` if none has begun. */

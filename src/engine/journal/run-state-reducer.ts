@@ -194,8 +194,10 @@ function reduceEvent(
       state.haActions.push(...listUnrecordedHaMoves(event, old.step.node, state, at));
       return set === undefined || state.plan === undefined ? {} : { plan: replacePackageSet(state.plan, old.step.node, set) };
     }
-    case 'packages.added':
-      return { addedPackages: [...state.addedPackages, { node: event.node, changes: event.changes }] };
+    case 'packages.added': {
+      const { type, ...added } = event;
+      return { addedPackages: [...state.addedPackages, added] };
+    }
     case 'step.retried':
       return {};
     case 'guest.stays': {

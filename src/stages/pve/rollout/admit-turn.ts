@@ -1,12 +1,14 @@
 /** Submits what the node stage plans again in the middle of a run for admission. A refusal throws a `PauseError`. */
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
+import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { addEffectsOfNodeSteps, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getNodeBootId, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   diffPackageSets,
+  emptyPackageSet,
   isPackageChangePending,
   isPackageSubset,
   stripArchitecture,
@@ -48,6 +50,13 @@ async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest:
   );
   if (changes.length > 0) await context.record({ type: 'packages.added', node, changes, wereInstalled: true });
   return true;
+}
+
+/** Does the same for a node whose turn ends without another upgrade, for example because an administrator has completed the first. */
+export async function recordUpgradeOfSkippedNode(node: string, context: RunContext): Promise<void> {
+  const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
+  if (upgrade?.kind !== 'upgrade') return;
+  await recordInterruptedUpgrade(node, withAddedPackages(upgrade.set, node, context.state()), emptyPackageSet, context);
 }
 
 function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {

@@ -36,7 +36,7 @@ import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-bu
 import { addRecentKernelErrors, buildTurnBaseline, recordTurnBaselines } from './turn-baselines.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot } from './admit-turn.ts';
+import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot, recordUpgradeOfSkippedNode } from './admit-turn.ts';
 import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
 import { waitForObstaclesToClear, type Obstacle } from '../../../engine/safety/obstacles.ts';
@@ -53,7 +53,7 @@ import type { RunEvent } from '../../../model/run/event.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
 import { forgetFailedReturn } from '../steps/return-records.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { getInstalledPackages, withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -226,13 +226,16 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
         evidence: planned.reason.why,
         advice: `${planned.reason.remedy ?? 'fix that'}; then: proxroll resume`,
       });
+    if (getNodeOrThrow(cluster, node).host.answered) await recordUpgradeOfSkippedNode(node, context);
+    const isUpToDate = isSkippedAsUpToDate(planned.reason);
+    const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
       type: 'node.done',
       node,
-      packages: 0,
+      packages,
       rebooted: false,
-      left: [planned.reason.why],
-      ...(isSkippedAsUpToDate(planned.reason) ? { upToDate: true } : {}),
+      left: packages === 0 ? [planned.reason.why] : [],
+      ...(isUpToDate && packages === 0 ? { upToDate: true } : {}),
     });
     return 'nothing-to-do';
   }
