@@ -132,7 +132,12 @@ function pollClusterState<T>(
   return async () => {
     try {
       const isFresh = last === undefined && context.getClusterStateAgeMs() < maxStateAgeMs;
-      last = await judge(isFresh ? context.getClusterState() : await context.refreshClusterState());
+      const cluster = isFresh ? context.getClusterState() : await context.refreshClusterState();
+      const { clock } = context.runtime.ports;
+      const beganMs = clock.elapsed();
+      last = await judge(cluster);
+      // A query of `judge` may have timed out because its node has gone down since the cluster state was read.
+      if ('value' in last && clock.elapsed() - beganMs > freshClusterStateMaxAgeMs) last = await judge(await context.refreshClusterState());
       return last;
     } catch (error) {
       if (!isTransientError(error)) throw error;
