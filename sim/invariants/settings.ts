@@ -226,7 +226,8 @@ function checkKernelErrorsPause({ facts, journal, world, config }: RunHistory): 
     const hasPaused = journal.some(
       ({ event }) =>
         event.type === 'run.paused' &&
-        (event.code === 'rejoin.kernel-error' || event.acceptable?.some(({ id }) => id.startsWith(`${node}/kernel-errors/`)) === true),
+        (/^(rejoin|node)\.kernel-error$/.test(event.code) ||
+          event.acceptable?.some(({ id }) => id.startsWith(`${node}/kernel-errors/`)) === true),
     );
     if (done !== undefined && !hasPaused) return `the kernel of ${node} logged a new error, but the run did not pause`;
   }
