@@ -84,6 +84,8 @@ if (!existsSync(earlier)) {
   const half = `${earlier}.new`;
   for (let week = 1; week <= 5; week++)
     for (const [path, text] of await run(10 + week, startMs - week * weekMs)) {
+      // Each run has a fresh cluster, whose nodes would seem to have gone back from the recorded kernels.
+      if (!path.startsWith('runs/')) continue;
       mkdirSync(dirname(join(half, path)), { recursive: true });
       writeFileSync(join(half, path), text);
     }
