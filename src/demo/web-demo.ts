@@ -1,4 +1,5 @@
 /** Connects the real web UI to a simulated cluster, for `proxroll demo --web`. */
+import { updateTrialsPath } from '../model/cluster/update-trials.ts';
 import type { DemoOptions } from '../cli/interfaces.ts';
 import { configSchema } from '../config/schema.ts';
 import { inventoryPath, readInventory } from '../engine/inventory/inventory-file.ts';
@@ -91,7 +92,9 @@ async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Pro
   });
   await fastForward(lastSunday, lastSunday.startService(), realClock);
   const node = new SimulatedNode(options);
-  for (const [path, text] of lastSunday.disk.files) if (path !== inventoryPath) node.disk.files.set(path, text);
+  // Both clusters start on the old kernel, so last Sunday's kernel records would say that every node has gone back to it.
+  for (const [path, text] of lastSunday.disk.files)
+    if (path !== inventoryPath && path !== updateTrialsPath) node.disk.files.set(path, text);
   await fastForward(node, node.runCommand(['updates', '--refresh']), realClock);
   await fastForward(node, node.runCommand(['plan']), realClock);
   const inventory = await readInventory(node.disk.open());
