@@ -137,7 +137,8 @@ function describeKernelChangeSinceReboot(node: string, context: RunContext): rea
   const cluster = context.getClusterState();
   const { host } = getNodeOrThrow(cluster, node);
   if (reboot?.status !== 'done' || reboot.kernel === undefined || rejoin?.step.kind !== 'rejoin') return [];
-  // The cached state may be from before the reboot.
+  // The cached state may be from before the reboot. Its time shows that, and its boot ID does even if the clock was set back.
+  if (cluster.takenAtMs < reboot.endedAtMs) return [];
   if (!host.answered || !host.facts.kernel.known || getNodeBootId(cluster, node) === rejoin.step.before.bootId) return [];
   const { running, expected } = host.facts.kernel.value;
   if (running === reboot.kernel || running === expected) return [];
