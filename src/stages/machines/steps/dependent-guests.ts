@@ -5,10 +5,10 @@
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
-import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
@@ -37,16 +37,9 @@ function listDependantFacts({ dependants = [] }: MachineStep, context: RunContex
 }
 
 /** A guest that was started after the plan was made keeps the server online, so shutting down the others would be in vain. */
-async function readUnplannedDependants(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
-  const dependencies = await readGuestsStoredOnMachine(step, context);
-  const planned = new Set(listDependantFacts(step, context).map(formatGuestTitle));
-  return dependencies.map((result) =>
-    mapQueryResult(result, (dependency) =>
-      dependency.kind === 'storage'
-        ? { ...dependency, consumers: dependency.consumers.filter((title) => !planned.has(title)) }
-        : dependency,
-    ),
-  );
+function readUnplannedDependants(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
+  const planned = (step.dependants ?? []).map(({ vmid }) => vmid);
+  return readGuestsStoredOnMachine(step, context, planned);
 }
 
 function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly GuestStoppedChange[] {

@@ -17,8 +17,12 @@ function identifyRecordedMachine(step: MachineStep, context: RunContext): Machin
 }
 
 /** Returns the running guests that have disks on this machine. */
-export function readGuestsStoredOnMachine(step: MachineStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
-  return readStorageDependencies([identifyRecordedMachine(step, context)], context);
+export function readGuestsStoredOnMachine(
+  step: MachineStep,
+  context: RunContext,
+  exceptVmids: readonly number[] = [],
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  return readStorageDependencies([identifyRecordedMachine(step, context)], context, { exceptVmids });
 }
 
 /**

@@ -35,20 +35,21 @@ type Dependencies = readonly QueryResult<MachineDependency>[];
 /**
  * Reads which running guests have their disks on these machines. Nothing is queried if the machines are known to serve no storage.
  *
- * @param fresh The cluster state, if the caller has just read it.
+ * @param options.fresh The cluster state, if the caller has just read it.
+ * @param options.exceptVmids The guests that the caller shuts down itself.
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function readStorageDependencies(
   machines: readonly MachineIdentity[],
   context: RunContext,
-  fresh?: ClusterState,
+  { fresh, exceptVmids = [] }: { readonly fresh?: ClusterState; readonly exceptVmids?: readonly number[] } = {},
 ): Promise<Dependencies> {
   if (!machines.some((machine) => mayServeStorage(machine, context.getClusterState()))) return [];
   const observed = await withStartedGuests(fresh ?? (await refreshClusterState(context)).cluster, context);
   const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
   const consumers: string[] = [];
   for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {
-    if (chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
+    if (exceptVmids.includes(guest.vmid) || chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
     // The guest states that pvestatd broadcasts are up to ten seconds old, so a guest that this run has stopped may still appear to be
     // running.
     if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
@@ -194,7 +195,7 @@ async function readGuestDependencies(
 ): Promise<Dependencies> {
   return [
     ...(await readClientWork(guest, cluster, context)),
-    ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, cluster)),
+    ...(await readStorageDependencies([guestToMachineIdentity(guest)], context, { fresh: cluster })),
     ...(await readRouterDependencies(guest.vmid, context)),
     ...(await readNameServerDependencies(guest, cluster, circumstances, context)),
   ];
