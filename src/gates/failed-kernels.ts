@@ -8,6 +8,7 @@ import type { NodeProblem } from '../model/cluster/node-health.ts';
 import type { HostFacts, NodeFacts } from '../model/cluster/node.ts';
 import type { KernelFailure, KernelRecord } from '../model/cluster/update-trials.ts';
 import { compareVersions } from '../model/packages/version.ts';
+import { mapQueryResult, type QueryResult } from '../model/query-result.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand } from '../model/run/rollback.ts';
 import type { WatchedNode } from './watched-nodes.ts';
 
@@ -56,15 +57,24 @@ function observeFailure(record: KernelRecord, host: NodeFacts['host'], isThisRun
     if (stage === 'rebooting') return { cause: 'no-return', detail: 'it has not come back from its reboot' };
     return stage === 'verified' && isThisRun ? { cause: 'went-down', detail: 'it has stopped answering' } : undefined;
   }
-  return findPinBelow(kernel, host) ?? findReturnToOlderKernel(record, host.facts);
+  return findPinBelow(kernel, host) ?? findReturnToOlderKernel(record, getCurrentBoot(host.facts));
+}
+
+export interface CurrentBoot {
+  readonly running: QueryResult<string>;
+  readonly bootId: QueryResult<string>;
+}
+
+export function getCurrentBoot({ kernel, bootId }: HostFacts): CurrentBoot {
+  return { running: mapQueryResult(kernel, ({ running }) => running), bootId };
 }
 
 /** A node that has left a kernel for an older one can no longer show what was wrong with it, so that is never an all-clear. */
-export function findReturnToOlderKernel({ kernel, stage, bootId }: KernelRecord, facts: HostFacts): KernelFailure | undefined {
-  if (!facts.kernel.known || compareVersions(facts.kernel.value.running, kernel) >= 0) return undefined;
-  const { running } = facts.kernel.value;
+export function findReturnToOlderKernel({ kernel, stage, bootId }: KernelRecord, boot: CurrentBoot): KernelFailure | undefined {
+  if (!boot.running.known || compareVersions(boot.running.value, kernel) >= 0) return undefined;
+  const running = boot.running.value;
   if (stage === 'verified') return { cause: 'fell-back', detail: `it has gone back to kernel ${running}` };
-  const hasRebooted = stage === 'rebooting' && facts.bootId.known && facts.bootId.value !== bootId;
+  const hasRebooted = stage === 'rebooting' && boot.bootId.known && boot.bootId.value !== bootId;
   return hasRebooted ? { cause: 'fell-back', detail: `it came back on kernel ${running}` } : undefined;
 }
 

@@ -11,7 +11,7 @@ import { isKernelRejected, type Rejection } from '../model/packages/rejection.ts
 import { compareVersions } from '../model/packages/version.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import { maxReasonLength, toSingleLine } from '../model/text/untrusted-text.ts';
-import { findReturnToOlderKernel } from './failed-kernels.ts';
+import { findReturnToOlderKernel, getCurrentBoot } from './failed-kernels.ts';
 import { listWatchedNodes } from './watched-nodes.ts';
 
 /**
@@ -36,7 +36,7 @@ export function addKernelEvidence(cluster: ClusterState, config: Config, isInRun
     const forAllMachines = valueOrDefault(rejections, []).filter(({ machine }) => machine === undefined);
     // A rollback is a decision already. If its rejection is lifted, the kernel is tried again from the start.
     if (isLeaving && isKernelRejected(forAllMachines, record.node, record.kernel)) return withStage(record, 'planned');
-    if (running !== record.kernel) return withFailure(record, findReturnToOlderKernel(record, host.facts));
+    if (running !== record.kernel) return withFailure(record, findReturnToOlderKernel(record, getCurrentBoot(host.facts)));
     // An administrator who swaps a disk or a card in a drained node causes kernel errors.
     const isLeftToOthers = (isInRun && isOfUnfinishedRun) || holder?.manualNode === record.node;
     const problems = isLeftToOthers ? [] : (watched.find((other) => other.record === record)?.verdict.problems ?? []);

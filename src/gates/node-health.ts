@@ -3,7 +3,7 @@ import type { NodeHealthVerdict, NodeProblem } from '../model/cluster/node-healt
 import { getAcceptanceId } from './acceptance.ts';
 import { compareCephDaemons, compareStorages } from './node-health/cluster-areas.ts';
 import { comparePools, compareRedundancy } from './node-health/disk-areas.ts';
-import { compareBoots, compareKernelLog } from './node-health/kernel-areas.ts';
+import { compareBoots, compareKernelLog, compareRunningKernel } from './node-health/kernel-areas.ts';
 import { compareClock, compareCorosyncLinks, compareInterfaces } from './node-health/network-areas.ts';
 import { isVerified, type Difference, type NodeHealthQuestion } from './node-health/question.ts';
 import { compareFailedUnits, compareServices } from './node-health/service-areas.ts';
@@ -16,6 +16,7 @@ const hostComparisons = [
   compareClock,
   compareCorosyncLinks,
   compareRedundancy,
+  compareRunningKernel,
   compareKernelLog,
   compareBoots,
 ];

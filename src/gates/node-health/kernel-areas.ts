@@ -1,8 +1,13 @@
-/** Compares a node's kernel log with its baseline, and weighs its crashes. */
+/** Judges which kernel a node runs, what that has logged since the baseline, and its crashes. */
 import { describeBootFindings, judgeBootFindings } from '../../model/cluster/boot-history.ts';
 import { formatNewKernelErrors, listNewKernelErrors } from '../../model/cluster/kernel-messages.ts';
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+
+export function compareRunningKernel({ observed: { fallback } }: NodeHealthQuestion): readonly Difference[] {
+  if (fallback === undefined) return [];
+  return compareReading('running-kernel', fallback, (failure) => (failure === undefined ? [] : [{ headline: failure.detail }]));
+}
 
 export function compareKernelLog(question: NodeHealthQuestion, { kernelErrors: log }: NodeReadings): readonly Difference[] {
   const { node, moment, baseline, config, mayHaveRebooted, acceptedKernelErrors = [] } = question;

@@ -6,6 +6,7 @@ import type { CephFacts } from './ceph.ts';
 import type { StorageFacts } from './cluster-state.ts';
 import type { HostFacts } from './node.ts';
 import type { RedundancySystem } from './storage-redundancy.ts';
+import type { KernelFailure } from './update-trials.ts';
 
 /** What a node reports about itself. */
 export type NodeReadings = Pick<
@@ -32,6 +33,8 @@ export interface NodeObservation {
   readonly ceph?: QueryResult<CephFacts> | undefined;
   /** How the boots of the new kernel have ended. It is missing if there is nothing to report, or no new kernel. */
   readonly boots?: BootFindings | undefined;
+  /** Set if the node has left the new kernel for an older one. It is missing if there is no new kernel. */
+  readonly fallback?: QueryResult<KernelFailure | undefined> | undefined;
 }
 
 /**
@@ -55,6 +58,7 @@ export type NodeHealthArea =
   | 'storage'
   | 'ceph'
   | 'redundancy'
+  | 'running-kernel'
   | 'kernel-log'
   | 'boot';
 

@@ -2,6 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { bootIdQuery, clockSynchronisedQuery } from '../../../clients/linux/host.ts';
+import { runningKernelQuery } from '../../../clients/linux/kernel.ts';
 import { activeInterfaceNamesQuery, configuredInterfaceNamesQuery, corosyncLinksQuery } from '../../../clients/linux/network.ts';
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
@@ -9,6 +10,7 @@ import { storageStatesQuery } from '../../../clients/proxmox/storage-status.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { findReturnToOlderKernel } from '../../../gates/failed-kernels.ts';
 import { listCheckedVolumes } from '../../../gates/node-health/disk-areas.ts';
 import { listWatchedRecords } from '../../../gates/watched-nodes.ts';
 import type { BootFindings } from '../../../model/cluster/boot-history.ts';
@@ -97,17 +99,18 @@ async function readClusterView(local: HostShell): Promise<Pick<NodeObservation, 
 async function observeHost(
   { node, baseline, record }: ObservedNode,
   context: RunContext,
-): Promise<Pick<NodeObservation, 'host' | 'boots'>> {
+): Promise<Pick<NodeObservation, 'host' | 'boots' | 'fallback'>> {
   const shell = getHostShell(context, node);
   try {
-    const [{ bootId, ...readings }, redundancy] = await Promise.all([
-      runQueries(shell, { ...nodeHealthQueries, bootId: bootIdQuery }),
+    const [{ bootId, running, ...readings }, redundancy] = await Promise.all([
+      runQueries(shell, { ...nodeHealthQueries, bootId: bootIdQuery, running: runningKernelQuery }),
       readRedundancy(shell, baseline, context.runtime.config),
     ]);
     const shells = context.getClusterState().nodes.flatMap(({ name, host }) => (host.answered ? [getHostShell(context, name)] : []));
     // Until the node's turn has ended, its record has the boot id from before its reboot.
     const boots = record?.stage === 'verified' ? await readBoots(record, bootId, shells) : undefined;
-    return { host: knownValue({ ...readings, ...redundancy }), boots };
+    const fallback = record && mapQueryResult(running, () => findReturnToOlderKernel(record, { running, bootId }));
+    return { host: knownValue({ ...readings, ...redundancy }), boots, fallback };
   } catch (error) {
     return { host: toUnknown(error) };
   }

@@ -115,34 +115,13 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
-    left: [
-      ...rejected,
-      ...(after.left === undefined ? [] : [after.left]),
-      ...describeKernelChangeSinceReboot(node, context),
-      ...unusedFixes,
-      ...newerUpdates,
-    ],
+    left: [...rejected, ...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
     ...(rejected.length === 0 ? {} : { failed: true }),
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
   if (context.state().pauses.length > 0) await forgetFailedReturn(node, context);
   await recordTogether(recordEndOfKernelTrial(node, context), context.record(done));
-}
-
-/** During a pause after its reboot, somebody may have booted the node's previous kernel from the boot menu. */
-function describeKernelChangeSinceReboot(node: string, context: RunContext): readonly string[] {
-  const { steps } = context.state();
-  const [reboot, rejoin] = [steps.get(buildNodeStepId(node, 'reboot')), steps.get(buildNodeStepId(node, 'rejoin'))];
-  const cluster = context.getClusterState();
-  const { host } = getNodeOrThrow(cluster, node);
-  if (reboot?.status !== 'done' || reboot.kernel === undefined || rejoin?.step.kind !== 'rejoin') return [];
-  // The cached state may be from before the reboot. Its time shows that, and its boot ID does even if the clock was set back.
-  if (cluster.takenAtMs < reboot.endedAtMs) return [];
-  if (!host.answered || !host.facts.kernel.known || getNodeBootId(cluster, node) === rejoin.step.before.bootId) return [];
-  const { running, expected } = host.facts.kernel.value;
-  if (running === reboot.kernel || running === expected) return [];
-  return [`it has booted kernel ${running} since its reboot into ${reboot.kernel}; next: proxroll check`];
 }
 
 /** A node can wait a week between its upgrade and its reboot. It does not get the updates that have appeared meanwhile. */

@@ -14,7 +14,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
 import type { NodeHealthArea, NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
 import { redundancyStatusCommands } from '../../../model/cluster/storage-redundancy.ts';
-import { listKernelRecords, type KernelRecord } from '../../../model/cluster/update-trials.ts';
+import { listKernelRecords, type KernelFailure, type KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
@@ -127,8 +127,15 @@ export function readStoragesOfPatchedNodes(context: RunContext): Promise<Storage
   );
 }
 
-function isLasting({ area, kernelErrors }: NodeProblem): boolean {
-  return area === 'boot' || kernelErrors !== undefined;
+/** Returns what a problem that cannot be repaired says about the node's kernel. */
+function findLastingCause({ area, kernelErrors, isUnknown }: NodeProblem): KernelFailure['cause'] | undefined {
+  if (area === 'boot') return 'went-down';
+  if (area === 'running-kernel' && isUnknown !== true) return 'fell-back';
+  return kernelErrors === undefined ? undefined : 'errors';
+}
+
+function isLasting(problem: NodeProblem): boolean {
+  return findLastingCause(problem) !== undefined;
 }
 
 function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: PatchedNode, context: RunContext): Finding {
@@ -273,8 +280,10 @@ export async function listFinalNodeProblems(context: RunContext): Promise<readon
 
 async function reportProblems(judged: JudgedNode, context: RunContext): Promise<string> {
   const { node, newKernel, verdict } = judged;
-  for (const { area, headline } of verdict.problems.filter(isLasting))
-    await recordKernelFailure(node, { cause: area === 'boot' ? 'went-down' : 'errors', detail: headline }, context);
+  for (const problem of verdict.problems) {
+    const cause = findLastingCause(problem);
+    if (cause !== undefined) await recordKernelFailure(node, { cause, detail: problem.headline }, context);
+  }
   const texts = verdict.problems.map(({ headline, kernelErrors, isUnknown }) => {
     if (kernelErrors !== undefined) return `its kernel has logged new errors: ${formatFirstErrors(kernelErrors)}`;
     return isUnknown === true ? `it could not be checked (${headline})` : headline;
