@@ -10,6 +10,7 @@ import type { MigrationRequest } from './migration-request.ts';
 import type { KillCause } from '../hosts/process-types.ts';
 import { saveReplicationTimes } from '../cluster/replication.ts';
 import { findGuestStartError } from './start-errors.ts';
+import type { SimLinks } from '../cluster/links.ts';
 import type { SimStorages } from '../cluster/storages.ts';
 import type { SimHosts } from '../world/environment.ts';
 import type { SimTask, SimTasks } from '../cluster/tasks.ts';
@@ -20,6 +21,7 @@ export interface MigrationWorld extends SimHosts {
   readonly guests: SimGuests;
   readonly storages: SimStorages;
   readonly tasks: SimTasks;
+  readonly links: SimLinks;
   /** The migrations in progress. */
   readonly migrations: Set<SimMigration>;
   /** Returns whether a program on `from` can open an SSH connection to `to`. */
@@ -44,7 +46,7 @@ export class SimMigration {
   #settle: (result: MigrationResult) => void = () => undefined;
   #cancel: () => void = () => undefined;
   /** The pending phase. It restarts from its beginning when a broken link is restored. */
-  #next: { readonly ms: number; readonly then: () => void } | undefined;
+  #next: { readonly ms: number; readonly then: () => void; readonly bytes: number } | undefined;
   #ended = false;
   /** True if the target lost power during the memory transfer. The migration then hangs until the target returns. */
   #hanging = false;
@@ -106,7 +108,7 @@ export class SimMigration {
     const { from, to } = this.#move;
     if (this.#ended || this.#hanging || (node !== from.name && node !== to.name)) return;
     this.#cancel();
-    if (!from.cut && !to.cut && this.#next !== undefined) this.#after(this.#next.ms, this.#next.then);
+    if (!from.cut && !to.cut && this.#next !== undefined) this.#after(this.#next.ms, this.#next.then, this.#next.bytes);
   }
 
   /** Replication, shutdown and migration use the same guest locks, and each waits briefly for them. */
@@ -150,9 +152,7 @@ export class SimMigration {
       return;
     }
     if (!guest.up) {
-      this.#after(latencies.guestStartMs + this.#copyMs(), () => {
-        if (this.#advanceCopy(1)) this.#arrive();
-      });
+      this.#copyOffline(() => this.#arrive());
       return;
     }
     this.#log(`starting VM ${guest.vmid} on remote node '${to.name}'`);
@@ -172,10 +172,11 @@ export class SimMigration {
       }
       this.#log(`start migrate command to unix:/run/qemu-server/${guest.vmid}.migrate`);
       const bytesMs = (guest.memoryBytes / latencies.migrationBytesPerS) * 1000 + this.#copyMs();
-      this.#after(bytesMs / 2, () => {
+      const sendHalf = (then: () => void): void => this.#after(bytesMs / 2, then, (guest.memoryBytes + this.#copy.bytes) / 2);
+      sendHalf(() => {
         if (!this.#advanceCopy(0.5)) return;
         this.#logHalfway();
-        this.#after(bytesMs / 2, () => {
+        sendHalf(() => {
           if (!this.#advanceCopy(1)) return;
           this.#log(`migration completed, transferred ${(guest.memoryBytes / MiB).toFixed(1)} MiB VM-state`);
           this.#log('migration status: completed');
@@ -194,8 +195,7 @@ export class SimMigration {
       this.#log(`starting migration of CT ${guest.vmid} to node '${to.name}' (${to.address})`);
       for (const { storage, volume } of guest.disks)
         if (this.#world.storages.isShared(storage)) this.#log(`volume '${storage}:${volume}' is on shared storage '${storage}'`);
-      this.#after(this.#world.latencies.guestStartMs + this.#copyMs(), () => {
-        if (!this.#advanceCopy(1)) return;
+      this.#copyOffline(() => {
         this.#logHalfway();
         this.#log('start final cleanup');
         this.#arrive(wasUp);
@@ -302,6 +302,13 @@ export class SimMigration {
     this.#world.log.record({ type: 'migration.half', vmid: guest.vmid, title: guest.title, from: guest.node, to: to.name });
   }
 
+  #copyOffline(then: () => void): void {
+    const finish = (): void => {
+      if (this.#advanceCopy(1)) then();
+    };
+    this.#after(this.#world.latencies.guestStartMs + this.#copyMs(), finish, this.#copy.bytes);
+  }
+
   /** Returns the time to copy the local disks. For a replicated disk only the changes are sent. */
   #copyMs(): number {
     const changedMs = this.#move.guest.replicas.has(this.#move.to.name) ? 1000 : 0;
@@ -321,13 +328,21 @@ export class SimMigration {
     return false;
   }
 
-  #after(ms: number, then: () => void): void {
-    this.#next = { ms, then };
-    this.#cancel = this.#world.timers.after(this.#world.around('migrations', ms), () => {
+  /** @param bytes The data that this phase sends. It takes longer than `ms` if the links cannot carry that much. */
+  #after(ms: number, then: () => void, bytes = 0): void {
+    const { from, to } = this.#move;
+    const { timers, links } = this.#world;
+    this.#next = { ms, then, bytes };
+    const durationMs = this.#world.around('migrations', ms);
+    const onDone = (): void => {
       this.#next = undefined;
       if (!this.#ended && !this.#hanging) then();
-    });
-    if (this.#move.from.cut || this.#move.to.cut) this.#cancel();
+    };
+    this.#cancel =
+      bytes === 0
+        ? timers.after(durationMs, onDone)
+        : links.start({ from: from.name, to: to.name, maxBytesPerS: (bytes / ms) * 1000 }, durationMs, onDone);
+    if (from.cut || to.cut) this.#cancel();
   }
 
   #log(line: string): void {

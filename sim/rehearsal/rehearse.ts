@@ -7,11 +7,19 @@ import type { RunEvent } from '../../src/model/run/event.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import type { RehearsalOutcome, RehearsalProgress, RehearsalReport, RehearsalResult } from '../../src/model/run/rehearsal.ts';
+import type {
+  AssumedSpeeds,
+  RehearsalOutcome,
+  RehearsalProgress,
+  RehearsalReport,
+  RehearsalResult,
+} from '../../src/model/run/rehearsal.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { evacuationNeedsTargetNode } from '../../src/model/guests/evacuation-method.ts';
 import { getNextWindowOpeningMs } from '../../src/engine/safety/time-left.ts';
 import { placeholderCveIds } from '../packages/apt-state.ts';
+import { getLinkMbit } from '../cluster/links.ts';
+import { defaultLatencies, type WorldSpec } from '../world/spec.ts';
 import { parseFailOption } from './fail-option.ts';
 import { buildClusterCopy } from './cluster-copy/cluster.ts';
 import { simulateRun, type SimulatedRunOptions } from './simulated-run.ts';
@@ -142,6 +150,7 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
   return {
     cluster: scenario.world.name ?? scenario.ownNode,
     missing,
+    assumed: getAssumedSpeeds(scenario.world),
     // A blocked rehearsal shows only what was found on the real cluster.
     ...(blocked ? { differences: [], plan: real.plan } : { differences, plan }),
     rehearsed,
@@ -164,6 +173,11 @@ export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequ
           }),
         }),
   };
+}
+
+function getAssumedSpeeds(world: WorldSpec): AssumedSpeeds {
+  const bootsMs = Object.values(world.nodes).map(({ bootMs }) => bootMs ?? world.latencies?.bootMs ?? defaultLatencies.bootMs);
+  return { linkMbit: getLinkMbit(world), shortestBootMs: Math.min(...bootsMs), longestBootMs: Math.max(...bootsMs) };
 }
 
 /**

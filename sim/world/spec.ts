@@ -48,6 +48,8 @@ export interface WorldSpec {
   readonly crs?: string;
   /** The network in the `migration` option of datacenter.cfg. */
   readonly migrationNetwork?: string;
+  /** The speed of the link that each node's migrations share, in Mbit/s. The default is 10,000. */
+  readonly linkMbit?: number;
   /** The `max_workers` option of datacenter.cfg. */
   readonly maxWorkers?: number;
 }
@@ -599,6 +601,7 @@ export interface SimLatencies {
   /** The time to unpack and configure one package. */
   readonly packageMs: number;
   readonly kernelPackageMs: number;
+  /** The speeds of one migration's memory and disks on a link that is fast enough. */
   readonly migrationBytesPerS: number;
   readonly diskCopyBytesPerS: number;
   /** The setup time of a live migration, which starts the target process and opens the tunnel. */

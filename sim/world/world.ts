@@ -29,6 +29,7 @@ import { startClientWork } from '../services/client-work.ts';
 import { setUpTlsOnHost } from '../services/tls/web-server.ts';
 import { defaultLatencies } from './spec.ts';
 import type { GuestSpec, SimLatencies, WorldSpec } from './spec.ts';
+import { SimLinks } from '../cluster/links.ts';
 import { SimStorages } from '../cluster/storages.ts';
 import { hangForever } from '../runtime/store.ts';
 import { SimTasks } from '../cluster/tasks.ts';
@@ -68,6 +69,7 @@ export class World {
   readonly log: WorldLog;
   readonly tasks: SimTasks;
   readonly storages: SimStorages;
+  readonly links: SimLinks;
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
   readonly guests: SimGuests;
@@ -104,6 +106,7 @@ export class World {
     this.log = new WorldLog(timers);
     this.tasks = new SimTasks(timers);
     this.storages = new SimStorages(spec);
+    this.links = new SimLinks(spec, timers);
     this.pmxcfs = new SimPmxcfs(this);
     if (spec.rejections !== undefined) storeSimRejections(this, spec.rejections);
     this.guests = new SimGuests(

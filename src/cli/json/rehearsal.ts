@@ -83,6 +83,12 @@ const singleFaults = object<SingleFaults>({
   unreached: [texts, 'The nodes that the run never reaches.'],
 });
 
+const assumed = object<Rehearsal['assumed']>({
+  linkMbit: [number, "The speed of the link that each node's migrations share, in Mbit/s."],
+  shortestBootMs: [number, 'The boot time of the fastest node.'],
+  longestBootMs: [number, 'The boot time of the slowest node.'],
+});
+
 export const rehearsalOutput = named(
   'Rehearsal',
   'A run on a simulated copy of the cluster.',
@@ -95,6 +101,7 @@ export const rehearsalOutput = named(
       texts,
       'The limitations that change a finding, the plan or a dependency. If there are any, a real run may go differently.',
     ],
+    assumed: [assumed, 'The speeds that the simulated times assume.'],
     plan: [plan, 'The plan.'],
     findings: findingsField,
     end: [end, 'How the run ended.'],

@@ -94,6 +94,14 @@ export interface FaultInjectionResults {
   readonly unreached: readonly string[];
 }
 
+/** The figures that a rehearsal's times depend on most. They are not read from the real cluster. */
+export interface AssumedSpeeds {
+  /** The speed of the link that each node's migrations share. */
+  readonly linkMbit: number;
+  readonly shortestBootMs: number;
+  readonly longestBootMs: number;
+}
+
 export interface RehearsalReport {
   readonly cluster: string;
   /** The time when the real cluster's state was read, in milliseconds since the epoch. It is missing if a scenario file was simulated. */
@@ -104,6 +112,7 @@ export interface RehearsalReport {
   readonly missing: readonly string[];
   /** The findings, plan entries and dependencies that only the real cluster or only its copy has. If there are any, the result proves nothing. */
   readonly differences: readonly string[];
+  readonly assumed: AssumedSpeeds;
   readonly plan: Plan;
   readonly rehearsed: RehearsalResult;
   /** The differences between the result and what the scenario expects. */

@@ -4,7 +4,13 @@
  */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { RehearsalTranscriptLine, ClusterSpareCapacity, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
+import type {
+  AssumedSpeeds,
+  RehearsalTranscriptLine,
+  ClusterSpareCapacity,
+  RehearsalReport,
+  RehearsalResult,
+} from '../../model/run/rehearsal.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
@@ -21,6 +27,7 @@ export function formatRehearsalReport(report: RehearsalReport, options: Rehearsa
     ...formatHeader(report, options.width, colourize),
     ...formatLog(rehearsed.acts, colourize),
     ...formatTurnTable(rehearsed, options.width),
+    ...(rehearsed.turns.length === 0 ? [] : ['', ...wrapWithIndent('', formatAssumedSpeeds(report.assumed), options.width)]),
     ...(singleFaults === undefined
       ? []
       : [
@@ -109,6 +116,12 @@ function formatTurnTable({ turns, margins }: RehearsalResult, width: number): re
       width,
     ),
   ];
+}
+
+function formatAssumedSpeeds({ linkMbit, shortestBootMs, longestBootMs }: AssumedSpeeds): string {
+  const link = linkMbit < 1000 ? `${linkMbit} Mbit/s` : `${linkMbit / 1000} Gbit/s`;
+  const boot = [...new Set([shortestBootMs, longestBootMs].map((ms) => formatDuration(ms)))].join(' to ');
+  return `These times assume that a node boots in ${boot}, and that its migrations share ${link}.`;
 }
 
 const copyDiffersWarning = 'The copy differs from the cluster, so a real run may go differently';

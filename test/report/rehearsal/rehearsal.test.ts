@@ -42,6 +42,7 @@ function report(differs: Partial<RehearsalReport> = {}): RehearsalReport {
       'HA rules and groups: in the twin every HA guest may run everywhere',
       'how much of its memory a guest really takes: what it may take counts once it moves, which is the careful side',
     ],
+    assumed: { linkMbit: 10_000, shortestBootMs: 90_000, longestBootMs: 90_000 },
     plan,
     rehearsed,
     differences: [],
@@ -89,9 +90,16 @@ test('shows what is not simulated, the transcript with margins, the node order a
     pve2  17 s          4 min 50 s  4 (3 needed)  92 GiB on pve3
     pve3  5 min 7 s     40 s        stays up
 
+    These times assume that a node boots in 1 min 30 s, and that its migrations share 10 Gbit/s.
+
     A run would finish after about 20 min 47 s.
     `),
   );
+});
+
+test('gives the range of boot times if the nodes differ', () => {
+  const assumed = { linkMbit: 100, shortestBootMs: 40_000, longestBootMs: 300_000 };
+  assert.match(formatRehearsalReport(report({ assumed }), plain), /boots in 40 s to 5 min, and that its migrations share 100 Mbit\/s\./);
 });
 
 test('reports that a rehearsal waits for the next maintenance window', () => {
