@@ -3,7 +3,6 @@ import type { RunEventPayload } from '../../src/model/run/event.ts';
 import { checkExportersReported, isExporterTitle } from './exporters.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import { getNewestKernel, type SimNode } from '../hosts/node.ts';
-import type { World } from '../world/world.ts';
 import {
   findFirstViolation,
   happenedJustBefore,
@@ -184,7 +183,7 @@ export function checkEvacuatedBeforeUpgrade(history: RunHistory): string | undef
   if (world.nodes.length === 1 || config.drain === 'when-rebooting') return undefined;
   const isDisruptive = (name: string, node: string, index: number): boolean =>
     disruptivePackages.test(name) ||
-    (name === 'pve-ha-manager' && hadHaGuestsAt(world, facts, index)) ||
+    (name === 'pve-ha-manager' && config.drain === 'always') ||
     // A new kernel leads to a reboot, unless reboots are disabled or another kernel is pinned.
     (kernelPackagePattern.test(name) &&
       readNodeSettings(node, history, facts[index]?.atMs).reboot !== 'never' &&
@@ -214,6 +213,11 @@ export function checkEvacuatedBeforeUpgrade(history: RunHistory): string | undef
           return readGuestPolicyAt(vmid, index, history) !== 'leave';
         }),
       );
+    if (event.type === 'ha.frozen') {
+      const frozen = event.vmids.filter((vmid) => occupied.get(event.node)?.includes(vmid) === true && !mayKeepRunning(vmid, '', index));
+      if (frozen.length > 0)
+        return `the HA services of ${event.node} were restarted while HA guests ${frozen.join(', ')} were running there`;
+    }
     if (event.type !== 'package.changed' || !isDisruptive(event.name, event.node, index)) continue;
     const guests = (occupied.get(event.node) ?? []).filter((vmid) => !mayKeepRunning(vmid, event.name, index));
     if (guests.length > 0) return `${event.name} was upgraded on ${event.node} while guests ${guests.join(', ')} were running there`;
@@ -224,14 +228,6 @@ export function checkEvacuatedBeforeUpgrade(history: RunHistory): string | undef
 /** This is false for machines that are not nodes, because they run no guests. */
 function isUnpinned(node: SimNode | undefined): boolean {
   return node !== undefined && node.pinnedKernel === undefined;
-}
-
-/** Returns whether HA managed any guest at that point. Without one, the LRMs are idle and no watchdog is armed. */
-function hadHaGuestsAt(world: World, facts: readonly WorldLogEntry[], index: number): boolean {
-  const deleted = new Set(facts.slice(0, index).flatMap(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid ?? []));
-  return Object.entries(world.spec.guests ?? {}).some(
-    ([vmid, { ha }]) => ha !== undefined && ha.state !== 'ignored' && !deleted.has(Number(vmid)),
-  );
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import { scenarioActionSchema } from '../scenario/action-schema.ts';
 import type { ScenarioAction } from '../scenario/scenario.ts';
 import type { WorldSpec } from '../world/spec.ts';
+import { getDrainScope, isGuestInDrainScope } from '../../src/model/plan/drain-scope.ts';
 
 /** The cluster and plan against which a fault is validated. */
 export interface FaultTargets {
@@ -111,10 +112,12 @@ function parseGuestFault({ cluster, config, plan }: FaultTargets, [id = '', does
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
   if (!mayGuestBeRunning(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
-  const emptied = plan.nodePlans.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
+  const scope = getDrainScope(plan.nodePlans.find(({ node }) => node === guest.node)?.steps ?? []);
   const movesToFreeCapacity = plan.nodePlans.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
-  if (!emptied && !movesToFreeCapacity)
-    throw new InvalidFaultError(`${title} is not moved, because this plan does not evacuate its node ${guest.node}`);
+  if (!isGuestInDrainScope(guest, scope, cluster, config) && !movesToFreeCapacity) {
+    const why = scope === 'ha' ? 'moves only HA guests off' : 'does not evacuate';
+    throw new InvalidFaultError(`${title} is not moved, because this plan ${why} its node ${guest.node}`);
+  }
   const method = chooseEvacuationMethod(guest, cluster, config);
   const [isAsked, what] =
     does === 'refuses-migration'

@@ -18,6 +18,7 @@ import { sampleWorldGuests, type GuestKindSample, type SampledWorld } from './sa
 import { listGuestFaultsToTry, listNodeFaultsToTry, type FaultToTry, type FaultPeerNodes } from './turn-faults.ts';
 import { captureWorldSpec } from '../world/capture-spec.ts';
 import type { World } from '../world/world.ts';
+import { getDrainScope } from '../../src/model/plan/drain-scope.ts';
 
 /** Records, during the fault-free rehearsal, the world at the start of each turn and the running guests at the start of each step. */
 export class TurnStateRecorder {
@@ -64,7 +65,8 @@ export async function rehearseEverySingleFault(
     if (world === undefined) return [];
     const sample = sampleWorldGuests(world, config, nodePlan.node);
     const own = nodePlan.node === scenario.ownNode;
-    const kinds = nodePlan.drained ? sample.kinds.filter((kind) => kind.node === nodePlan.node) : [];
+    const isAffected = ({ ha, policy }: GuestKindSample) => getDrainScope(nodePlan.steps) !== 'ha' || (ha && policy !== 'shutdown');
+    const kinds = nodePlan.drained ? sample.kinds.filter((kind) => kind.node === nodePlan.node && isAffected(kind)) : [];
     const next = plan.nodePlans[index + 1]?.node;
     return [
       {

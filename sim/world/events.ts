@@ -86,6 +86,8 @@ export type WorldEvent =
       readonly exitCode: number;
     }
   | { readonly type: 'ha.maintenance'; readonly node: string; readonly on: boolean }
+  /** The node's LRM has restarted while it had running services, which the HA manager has frozen. */
+  | { readonly type: 'ha.frozen'; readonly node: string; readonly vmids: readonly number[] }
   | { readonly type: 'ha.master'; readonly node: string }
   /** The HA manager has decided to move a guest. `request` is missing if nobody asked for that. */
   | { readonly type: 'ha.move'; readonly vmid: number; readonly title: string; readonly request?: HaMoveRequest | undefined }
@@ -308,6 +310,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.node, text: event.on ? 'in HA maintenance' : 'out of HA maintenance', isPrinted: true };
     case 'ha.move':
       return { subject: event.title, text: 'is to be moved by the HA manager', isPrinted: false };
+    case 'ha.frozen':
+      return { subject: event.node, text: 'restarts its LRM, with its HA services frozen', isPrinted: false };
     case 'ha.master':
       return { subject: event.node, text: 'is HA master', isPrinted: false };
     case 'rejections':

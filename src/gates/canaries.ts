@@ -6,6 +6,7 @@ import { formatGuestTitle, type GuestFacts, type GuestKind } from '../model/gues
 import type { PackageSet } from '../model/packages/package-set.ts';
 import type { PackageVersion } from '../model/plan/step.ts';
 import { filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from './canary-results.ts';
+import { isGuestInDrainScope, type DrainScope } from '../model/plan/drain-scope.ts';
 
 export type Canary =
   | { readonly state: 'running'; readonly guest: GuestFacts }
@@ -28,8 +29,8 @@ export function listCanaries(cluster: Pick<ClusterState, 'guests'>, config: Pick
 export interface CanaryTurn {
   readonly node: string;
   readonly set: PackageSet;
-  /** True if the node's guests leave it for the upgrade or the reboot. */
-  readonly isEvacuated: boolean;
+  /** The guests that leave the node for the upgrade or the reboot. */
+  readonly drainScope: DrainScope;
   /** The updates that other nodes are going to get. The node can try those that it already has. */
   readonly awaited: readonly PackageVersion[];
 }
@@ -46,7 +47,9 @@ export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config
     if (canary.state !== 'running' || canary.guest.node !== turn.node) return [];
     const { guest } = canary;
     const staysAway =
-      turn.isEvacuated && !config.return_guests && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
+      isGuestInDrainScope(guest, turn.drainScope, cluster, config) &&
+      !config.return_guests &&
+      evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
     const updates = listUpdatesToTryOnNode(guest.kind, turn, cluster);
     return staysAway || updates.length === 0 ? [] : [{ guest, updates }];
   });
@@ -54,7 +57,7 @@ export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config
 
 export function listUpdatesToTryOnNode(
   kind: GuestKind,
-  turn: Omit<CanaryTurn, 'isEvacuated'>,
+  turn: Omit<CanaryTurn, 'drainScope'>,
   cluster: ClusterState,
 ): readonly PackageVersion[] {
   const node = cluster.nodes.find(({ name }) => name === turn.node);

@@ -13,6 +13,7 @@ import { valueOrDefault } from '../model/query-result.ts';
 import type { DisruptedMachine } from '../model/run/disruption.ts';
 import { listGuestsToStopForStorageOutage } from './storage-outage.ts';
 import { getStepDisruption } from '../model/plan/step-disruption.ts';
+import { getDrainScope, isGuestInDrainScope } from '../model/plan/drain-scope.ts';
 
 /** Lists the machines that a step may interrupt: first the machine that the step works on, then the guests that it stops or restarts. */
 export function listMachinesDisruptedByStep(
@@ -56,7 +57,11 @@ export function listGuestsDisruptedByStep(
       );
     }
     case 'evacuated': {
-      const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter((guest) => getMethod(guest) !== 'leave');
+      // A guest on another node is listed because the plan moves it, whatever the drain's scope.
+      const leaving = listEvacuatedWithRestart(node, cluster, plan, config).filter(
+        (guest) =>
+          getMethod(guest) !== 'leave' && (guest.node !== node || isGuestInDrainScope(guest, getDrainScope([step]), cluster, config)),
+      );
       return 'sparesStopped' in step
         ? leaving.filter((guest) => !isShutdownMethod(getMethod(guest)))
         : [...leaving, ...listStorageClients(node, cluster, config)];

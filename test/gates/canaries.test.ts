@@ -37,12 +37,12 @@ for (const [title, turn, keys, isTried] of [
   ['an update of LXC', { set: packageSet('lxc-pve') }, { guests: { canaries } }, false],
   ['a wrong name', {}, { guests: { canaries: { 102: 'shop' } } }, false],
   ['a drained node to which it does not return', {}, staying, false],
-  ['a node that it does not leave', { isEvacuated: false }, staying, true],
+  ['a node that it does not leave', { drainScope: 'none' }, staying, true],
   ['a node with which it is shut down', {}, { ...staying, guests: { canaries, default: 'shutdown' } }, true],
 ] as const)
   test(`${isTried ? 'uses' : 'does not use'} a canary for ${title}`, () =>
     assert.deepEqual(
-      listCanaryTrials({ node: 'pve2', set: qemu, isEvacuated: true, awaited: [], ...turn }, clusterState({ guests: [db] }), config(keys)),
+      listCanaryTrials({ node: 'pve2', set: qemu, drainScope: 'all', awaited: [], ...turn }, clusterState({ guests: [db] }), config(keys)),
       isTried ? [{ guest: db, updates: [{ name: 'pve-qemu-kvm', version: '1.1' }] }] : [],
     ));
 
@@ -60,7 +60,7 @@ for (const [title, installed, set, updates] of [
 ] as const)
   test(`decides whether a canary tries the update of another node if its own node ${title}`, () => {
     const nodes = [node('pve1'), node('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': installed }) } })];
-    const turn = { node: 'pve2', set, isEvacuated: false, awaited: [newQemu] };
+    const turn = { node: 'pve2', set, drainScope: 'none' as const, awaited: [newQemu] };
     const trials = listCanaryTrials(turn, clusterState({ nodes, guests: [db] }), config({ guests: { canaries } }));
     assert.deepEqual(
       trials.flatMap((trial) => trial.updates),

@@ -132,12 +132,26 @@ export class SimHaManager {
     this.scheduleRound();
   }
 
-  /** Simulates the restart of the LRM by a package upgrade. The short freeze of the services on a node in service is left out. */
+  /** Simulates the restart of the LRM by a package upgrade. An idle LRM restarts at once, and no guest notices. */
   restartLrm(node: SimNode): void {
     const haNode = this.node(node.name);
-    if (haNode.lrmStoppedAtMs !== undefined || haNode.lrmMode !== 'maintenance') return;
+    if (haNode.lrmStoppedAtMs !== undefined) return;
+    if (haNode.lrmMode !== 'maintenance') return this.#freezeForRestart(haNode);
     if (!haNode.isFirstReportSeen && !this.#isLrmStartSkipped(node)) return;
     this.#launchLrm(node, haNode.isFirstReportSeen);
+    this.scheduleRound();
+  }
+
+  /**
+   * The manager freezes the services of a restarting LRM, and their guests keep running (`test-restart-lrm` in pve-ha-manager). The old
+   * process closes its watchdog, and the new one opens it only if the node has a service.
+   */
+  #freezeForRestart(haNode: SimHaNode): void {
+    const started = this.services.runningOn(haNode.name).filter(({ state, work }) => state === 'started' && work === 'none');
+    haNode.busyAtMs = Number.NEGATIVE_INFINITY;
+    if (started.length === 0) return;
+    for (const service of started) this.services.setState(service, 'freeze');
+    this.#world.log.record({ type: 'ha.frozen', node: haNode.name, vmids: started.map(({ guest }) => guest.vmid) });
     this.scheduleRound();
   }
 

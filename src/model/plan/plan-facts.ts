@@ -28,6 +28,7 @@ import { withholdingTexts } from '../packages/rejection-text.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
 import { describePossibleRestart, limitPossibleRestarts } from './possible-restarts.ts';
 import { describeTargets } from './targets.ts';
+import { getDrainScope } from './drain-scope.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -90,7 +91,9 @@ function listNodeFacts(nodePlan: NodePlan): readonly MachineFact[] {
       .map(formatCephDaemon)
       .map((name) => ({ data: ['ceph-restart', name], what: `restarts the Ceph daemon ${name}` })),
     ...listCanarySteps(steps).map(({ canary }) => ({ data: ['canary', canary.title], what: `restarts the canary ${canary.title}` })),
-    { data: ['drained', drained], what: drained ? 'is drained before the upgrade' : 'is upgraded without being drained' },
+    getDrainScope(steps) === 'ha'
+      ? { data: ['drained', 'ha'], what: 'only its HA guests leave before the upgrade' }
+      : { data: ['drained', drained], what: drained ? 'is drained before the upgrade' : 'is upgraded without being drained' },
     ...guests.map(({ title, method, memoryBytes }) => ({
       data: ['guest', title, method, memoryBytes],
       what: `${title}: ${method}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,

@@ -36,6 +36,8 @@ export type EnableHaMaintenanceStep = StepWithKind<'maintenance-on'>;
 export interface DrainStep extends StepWithKind<'drain'> {
   /** If true, guests that have to be shut down keep running until the `stop-guests` step. */
   readonly sparesStopped?: true;
+  /** If true, only the HA manager moves guests, and all others keep running on the node. Such a step also has `sparesStopped`. */
+  readonly onlyHa?: true;
 }
 /** Shuts down the guests that are still running on the node, immediately before the reboot. */
 export type StopGuestsStep = StepWithKind<'stop-guests'>;

@@ -1,6 +1,6 @@
 intent: A guest that is pinned during a pause must make only its own node wait
 world: three-nodes
-guests: { 103: { ha: { state: started } } }
+guests: { 102: { ha: { state: started } }, 103: { ha: { state: started } } }
 config: { nodes: { pve2: { reboot: never } } }
 do:
   - { when: pve3 goes down, person: pauses }

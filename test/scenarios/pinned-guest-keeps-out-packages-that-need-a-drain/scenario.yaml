@@ -1,7 +1,7 @@
 intent: A node whose packages need a drain that a passed-through device prevents must be left out, and must not block the others
 world: three-nodes
 due: [pve2, pve3]
-guests: { 102: { config: { hostpci0: '0000:01:00.0' } }, 103: { ha: { state: started } } }
+guests: { 102: { config: { hostpci0: '0000:01:00.0' }, ha: { state: started } }, 103: { ha: { state: started } } }
 config: { nodes: { pve2: { reboot: never } } }
 expect:
   run: finished

@@ -11,6 +11,8 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { withPlannedKernelPins } from '../plan/kernel-pin.ts';
 import { isNodeExcluded, isRebootHeldBack } from '../../../config/node-settings.ts';
 import { findPinnedGuestsSkipReason } from '../plan/pinned-guests.ts';
+import { getDrainScope, isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
 
 export type PreflightScope =
   /**
@@ -65,6 +67,8 @@ export interface PreflightContext {
   readonly allHosts: readonly ReachableNode[];
   /** Predicts whether the node will be drained or rebooted. If not, a problem that would prevent a drain is only a warning. */
   readonly willEvacuate: (node: string) => boolean;
+  /** Predicts which guests will leave the node. The scope is `all` for a node that reboots. */
+  readonly predictDrainScope: (node: string) => DrainScope;
   readonly ownedByRun: ClusterChangesOwnedByRun;
 }
 
@@ -85,7 +89,7 @@ export function createPreflightContext(observed: ClusterState, config: Config, s
   // Right before a reboot, only the pin that is really in place counts.
   const cluster = scope.when === 'before-node' && scope.reboots === true ? observed : withPlannedKernelPins(observed, config);
   const inQuestion = cluster.nodes.filter((node) => isInScope(node, cluster, config, scope));
-  const evacuated = new Map(inQuestion.map((node) => [node.name, willBeEvacuated(node, cluster, config, scope)]));
+  const scopes = new Map(inQuestion.map((node) => [node.name, predictNodeDrainScope(node, cluster, config, scope)]));
   const temporaryChanges = scope.temporaryChanges ?? config.rollback?.inherited ?? [];
   return {
     cluster,
@@ -95,7 +99,8 @@ export function createPreflightContext(observed: ClusterState, config: Config, s
     checkedNodes: inQuestion,
     hosts: inQuestion.flatMap(toReachableNode),
     allHosts: cluster.nodes.flatMap(toReachableNode),
-    willEvacuate: (node) => evacuated.get(node) ?? true,
+    willEvacuate: (node) => scopes.get(node) !== 'none',
+    predictDrainScope: (node) => scopes.get(node) ?? 'all',
     ownedByRun: {
       ...(scope.run === undefined ? {} : { run: scope.run }),
       maintenance: temporaryChanges.flatMap((change) => (change.kind === 'ha-maintenance' ? [change.node] : [])),
@@ -128,6 +133,21 @@ export function getSeverityOfDrainProblem(node: string, context: PreflightContex
   return context.willEvacuate(node) ? 'blocker' : 'warning';
 }
 
+/** Returns whether the guest will have to leave its node or stop. */
+export function willEvacuateGuest(guest: GuestFacts, { cluster, config, predictDrainScope }: PreflightContext): boolean {
+  return isGuestInDrainScope(guest, predictDrainScope(guest.node), cluster, config);
+}
+
+/** Returns the severity of a problem that keeps one guest from leaving its node or stopping. */
+export function getSeverityOfGuestProblem(guest: GuestFacts, context: PreflightContext): 'blocker' | 'warning' {
+  return willEvacuateGuest(guest, context) ? 'blocker' : 'warning';
+}
+
+/** Returns whether the node will be emptied or rebooted. A node that only its HA guests leave stays in service. */
+export function willTakeNodeOutOfService(node: string, context: PreflightContext): boolean {
+  return context.predictDrainScope(node) === 'all';
+}
+
 /** Returns whether the checks cover this node. A node that was meant to be patched is covered even if it is unreachable. */
 function isInScope(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
   if (scope.when === 'before-node' && node.name !== scope.node) return false;
@@ -138,15 +158,15 @@ function isInScope(node: NodeFacts, cluster: ClusterState, config: Config, scope
 }
 
 /**
- * Predicts whether a node will be drained or rebooted. Returns true if the node's pending packages are unknown. Also returns true for the
+ * Predicts which guests will leave a node. Returns `all` if the node's pending packages are unknown. Also returns `all` for the
  * node currently being patched if it has nothing left to install, because this check then directly precedes the node's reboot.
  */
-function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
-  if (!node.host.answered || !node.host.facts.pending.known) return true;
-  if (scope.when === 'before-node' && scope.reboots === true) return true;
+function predictNodeDrainScope(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): DrainScope {
+  if (!node.host.answered || !node.host.facts.pending.known) return 'all';
+  if (scope.when === 'before-node' && scope.reboots === true) return 'all';
   const planned = buildNodePlan(node.name, cluster, config, canTryInstalledVersions(node.name, cluster, config));
-  if (planned.kind === 'left') return scope.when === 'before-node' && !isRebootHeldBack(config, node.name);
-  return planned.nodePlan.drained || planned.nodePlan.rebootReasons.length > 0;
+  if (planned.kind === 'left') return scope.when === 'before-node' && !isRebootHeldBack(config, node.name) ? 'all' : 'none';
+  return planned.nodePlan.rebootReasons.length > 0 ? 'all' : getDrainScope(planned.nodePlan.steps);
 }
 
 function toReachableNode(node: NodeFacts): readonly ReachableNode[] {

@@ -32,7 +32,7 @@ const advisoryChecks: readonly string[] = ['boot-loader', 'next-boot', 'failed-k
 export function runCheckForDrain(name: string, runCheck: PreflightCheck, context: PreflightContext): readonly FindingWithoutCheckName[] {
   if (skippedChecks.includes(name)) return [];
   // A ZFS pool that only lacks redundancy is a warning for a node that stays up. The same must hold here, so that its disk can be replaced.
-  const findings = [runCheck(name === 'zfs' ? { ...context, willEvacuate: () => false } : context)].flat();
+  const findings = [runCheck(name === 'zfs' ? { ...context, predictDrainScope: () => 'none' } : context)].flat();
   return findings.map(({ leavesReboot, ...finding }) => {
     // An ordinary run can patch a standalone node without rebooting it, but a drain that leaves its guests running would achieve nothing.
     if (leavesReboot === true) return { ...finding, severity: 'blocker', headline: `${finding.subject} cannot be drained` };

@@ -49,7 +49,7 @@ export function decideEvacuation(step: DrainStep, situation: Situation): GuestDe
   if (refusal !== undefined) return { actions: [requestPause(situation, refusal)] };
   const drain: Drain = { step, cluster, remaining, down };
   return (
-    act(recordGuestsLeftOnNode(node, listed, situation)) ??
+    act(step.onlyHa === true ? [] : recordGuestsLeftOnNode(node, listed, situation)) ??
     finishIfEmpty(drain, situation) ??
     pauseIfWindowClosed(step, situation) ??
     watchHaMaintenance(step, situation) ??

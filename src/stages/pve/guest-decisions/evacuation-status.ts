@@ -12,13 +12,16 @@ import { findGuestChange, isShutdownOperation } from './guest-state.ts';
 import { buildStepResult, describeActiveHaMoves, describePendingHaContainerStart, describePendingHaMaintenance } from './ha-evacuation.ts';
 import { listGuestsDownMidMove } from './offline-move.ts';
 import { isUp, type Situation } from './situation.ts';
+import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 
 /** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
-export function listGuestsBlockingDrain({ node, sparesStopped }: DrainStep, situation: Situation): readonly GuestFacts[] {
+export function listGuestsBlockingDrain(step: DrainStep, situation: Situation): readonly GuestFacts[] {
+  const { node, sparesStopped } = step;
   const { config } = situation;
   const { guests, cluster } = situation.observed.cluster();
   const isSpared = (guest: GuestFacts): boolean =>
-    sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
+    !isGuestInDrainScope(guest, getDrainScope([step]), cluster, config) ||
+    (sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)));
   const here = guests.filter((guest) => guest.node === node && !isSpared(guest));
   const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
   return [...filterGuestsToEvacuate(here, cluster, situation), ...consumers.filter((guest) => isRunning(guest, situation))];
@@ -69,7 +72,7 @@ export function assessEvacuation(step: DrainStep, situation: Situation): StepPro
   const remaining = pendingMaintenance === undefined ? listGuestsBlockingDrain(step, situation) : [];
   const hasStoppedGuest = listGuestsDownMidMove(situation).length > 0;
   const hasOperation = listActiveGuestMoves(situation.run).length > 0;
-  const hasUnrecordedGuest = recordGuestsLeftOnNode(node, observed, situation).length > 0;
+  const hasUnrecordedGuest = step.onlyHa !== true && recordGuestsLeftOnNode(node, observed, situation).length > 0;
   const evidence =
     pendingMaintenance ??
     (hasUnrecordedGuest ? 'a guest with the policy "leave" stays on the node and will be stopped by the reboot' : undefined) ??

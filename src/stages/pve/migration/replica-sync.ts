@@ -16,6 +16,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
 import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/steps/wait.ts';
+import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 
 interface ReplicaSync {
   readonly job: string;
@@ -39,9 +40,10 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
   const nodePlan = context.state().plan?.nodePlans.find((nodePlan) => nodePlan.node === node);
   // With `drain: when-rebooting`, a node that reboots is drained only after its upgrade.
   if (nodePlan === undefined || (!nodePlan.drained && nodePlan.rebootReasons.length === 0)) return;
+  const scope = getDrainScope(nodePlan.steps);
   const leaving = valueOrDefault(cluster.guests, []).filter((guest) => {
     if (guest.node !== node || guest.replicas === undefined || !mayGuestBeRunning(guest)) return false;
-    return evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
+    return isGuestInDrainScope(guest, scope, cluster, config) && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
   });
   const timeoutMs = minutesToMs(config.deadlines.drain);
   const unfinished = await syncReplicas(

@@ -40,6 +40,7 @@ const searchCache = new WeakMap<ClusterState, Map<string, GuestMoveSearchResult>
  * @param leaving The nodes to drain. This order is kept unless another one is better.
  * @param upgradingQemu Those of the drained nodes that get a newer QEMU.
  * @param otherNodes Further nodes whose guests may be moved to free up memory.
+ * @param haOnly Those of the drained nodes that keep their guests outside HA.
  */
 export function searchGuestMoves(
   leaving: readonly string[],
@@ -47,12 +48,14 @@ export function searchGuestMoves(
   cluster: ClusterState,
   config: Config,
   otherNodes: readonly string[] = [],
+  haOnly: readonly string[] = [],
 ): GuestMoveSearchResult {
   const cache = searchCache.get(cluster) ?? new Map<string, GuestMoveSearchResult>();
   searchCache.set(cluster, cache);
   const key = JSON.stringify([
     leaving,
     otherNodes,
+    haOnly,
     upgradingQemu,
     config.guests,
     config.return_guests,
@@ -61,7 +64,7 @@ export function searchGuestMoves(
   ]);
   const cached = cache.get(key);
   if (cached !== undefined) return cached;
-  const { problem, guests } = buildPlacementProblem(leaving, otherNodes, upgradingQemu, cluster, config);
+  const { problem, guests } = buildPlacementProblem(leaving, otherNodes, haOnly, upgradingQemu, cluster, config);
   const result = { problem, guests, solution: solvePlacement(problem) };
   cache.set(key, result);
   return result;
@@ -79,6 +82,7 @@ function isMigratedOnDrain(guest: GuestFacts, cluster: ClusterState, config: Con
 function buildPlacementProblem(
   leaving: readonly string[],
   otherNodes: readonly string[],
+  haOnly: readonly string[],
   upgradingQemu: readonly string[],
   cluster: ClusterState,
   config: Config,
@@ -101,6 +105,7 @@ function buildPlacementProblem(
     for (const guest of valueOrDefault(cluster.guests, [])) {
       if (guest.node !== name || !mayGuestBeRunning(guest) || !isMigratedOnDrain(guest, cluster, config)) continue;
       const method = chooseEvacuationMethod(guest, cluster, config);
+      if (haOnly.includes(name) && method !== 'ha-manager') continue;
       // A preflight check reports a guest that the HA manager could send to an older release or to a forbidden node.
       if (leaving.includes(name) && listForbiddenHaTargets(guest, cluster, config).length > 0) continue;
       if (method === 'ha-manager' && leaving.includes(name) && listHaTargetsOnWrongRelease(guest, cluster).length > 0) continue;

@@ -7,19 +7,20 @@ import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { CanaryStep } from '../../../model/plan/step.ts';
+import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 
 type PendingTurn = Pick<CanaryTurn, 'node' | 'set'>;
-type Turn = Pick<NodePlan, 'node' | 'set' | 'drained' | 'rebootReasons'>;
+type Turn = Pick<NodePlan, 'node' | 'set' | 'steps'>;
 
 /** @param turns - The turns of the run, with the packages that they install. */
 function listTrials(turn: Turn, turns: readonly PendingTurn[], cluster: ClusterState, config: Config): readonly CanaryTrial[] {
-  const { node, set, drained, rebootReasons } = turn;
+  const { node, set, steps } = turn;
   const awaited = listAwaitedUpdates(node, turns, cluster);
-  return listCanaryTrials({ node, set, isEvacuated: drained || rebootReasons.length > 0, awaited }, cluster, config);
+  return listCanaryTrials({ node, set, drainScope: getDrainScope(steps), awaited }, cluster, config);
 }
 
 function buildIdleTurn(node: string): Turn {
-  return { node, set: emptyPackageSet, drained: false, rebootReasons: [] };
+  return { node, set: emptyPackageSet, steps: [] };
 }
 
 export function listPendingTurns({ nodes }: Pick<ClusterState, 'nodes'>): readonly PendingTurn[] {

@@ -1,26 +1,65 @@
-/** Decides whether a node is drained before its upgrade, and explains a drain without a reboot. */
+/** Decides which guests leave a node before its upgrade, and explains a drain without a reboot. */
 import type { Config } from '../../../config/schema.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { listDisruptivePackages } from './reboot-reasons.ts';
-import { isHaInUse } from '../discovery/node-selectors.ts';
+import { isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
 
 type DrainSetting = Config['drain'];
 
-export function needsDrainBeforeUpgrade(set: PackageSet, reboots: boolean, cluster: ClusterState, config: Config): boolean {
-  if (config.rollback !== undefined && isRepairedOutsideCluster(cluster, config.rollback.node, config.rollback)) return false;
-  if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set);
-  if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set)) return false;
-  if (config.drain === 'always') return true;
-  return config.drain === 'auto' && listDisruptivePackages(set, isHaInUse(cluster)).length > 0;
+/** Upgrading these packages restarts something that running guests depend on. */
+const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr)$/;
+
+/**
+ * Upgrading these packages restarts the node's HA services, through the dpkg trigger `pve-api-updates`. A local resource manager (LRM) with
+ * active services keeps its watchdog armed and does not exit until the HA manager has frozen them. Without any, it closes its watchdog and
+ * exits at once (`work` in PVE::HA::LRM). It never touches a guest outside HA.
+ */
+const restartsHaServices = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
+
+interface PlannedUpgrade {
+  readonly node: string;
+  readonly set: PackageSet;
+  readonly reboots: boolean;
+  /** Treats the node as if it ran HA guests. */
+  readonly expectsHaGuests?: boolean;
 }
 
-export function describeDrainReason(set: PackageSet, usesHa: boolean, setting: DrainSetting): string {
+export function chooseDrainScope(upgrade: PlannedUpgrade, cluster: ClusterState, config: Config): DrainScope {
+  const { node, set, reboots, expectsHaGuests = false } = upgrade;
+  if (config.rollback !== undefined && isRepairedOutsideCluster(cluster, config.rollback.node, config.rollback)) return 'none';
+  if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set) ? 'all' : 'none';
+  if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set) || config.drain === 'when-rebooting') return 'none';
+  if (config.drain === 'always' || listUpgraded(set, disruptsGuests).length > 0) return 'all';
+  return listUpgraded(set, restartsHaServices).length > 0 && isHaInUse(cluster) && (expectsHaGuests || hasHaWork(node, cluster))
+    ? 'ha'
+    : 'none';
+}
+
+/**
+ * Returns whether an HA guest runs on the node, is about to start there or is migrating to it. A node in maintenance counts too, because a
+ * paused run has begun to drain it.
+ */
+function hasHaWork(node: string, cluster: ClusterState): boolean {
+  const { ha } = cluster;
+  if (!ha.known || ha.value.kind === 'unused') return false;
+  const hasActiveService = ha.value.services.some(
+    (service) => (service.node === node || service.target === node) && service.requested === 'started' && service.state !== 'error',
+  );
+  const hasRunningGuest = listActiveGuests(cluster, node).some((guest) => guest.ha !== undefined);
+  return hasActiveService || hasRunningGuest || isHaMaintenanceRequested(node, cluster);
+}
+
+function listUpgraded({ changes }: PackageSet, pattern: RegExp): readonly string[] {
+  return changes.filter(({ from, name }) => from !== undefined && pattern.test(name)).map(({ name }) => name);
+}
+
+export function describeDrainReason(set: PackageSet, cluster: ClusterState, setting: DrainSetting): string {
   if (setting === 'always') return 'drain: always';
-  const forGuests = listDisruptivePackages(set, false);
-  const forHa = listDisruptivePackages(set, usesHa).filter((name) => !forGuests.includes(name));
+  const forGuests = listUpgraded(set, disruptsGuests);
+  const forHa = isHaInUse(cluster) ? listUpgraded(set, restartsHaServices) : [];
   return [
     ...(forGuests.length === 0 && forHa.length > 0 ? [] : [`${formatShortList(forGuests) || 'packages'} would disrupt running guests`]),
     ...(forHa.length === 0 ? [] : [`${formatShortList(forHa)} would restart the node's HA services`]),
@@ -28,7 +67,8 @@ export function describeDrainReason(set: PackageSet, usesHa: boolean, setting: D
 }
 
 /** Returns the plan's note, which also names the setting that avoids the drain. */
-export function describeDrainWithoutReboot(set: PackageSet, usesHa: boolean, setting: DrainSetting): string {
+export function describeDrainWithoutReboot(set: PackageSet, scope: DrainScope, cluster: ClusterState, setting: DrainSetting): string {
   if (setting === 'always') return 'emptied without a reboot, because of "drain: always"';
-  return `emptied without a reboot, because ${describeDrainReason(set, usesHa, setting)} ("drain: when-rebooting" leaves the guests in place)`;
+  const what = scope === 'ha' ? 'only HA guests leave' : 'emptied without a reboot';
+  return `${what}, because ${describeDrainReason(set, cluster, setting)} ("drain: when-rebooting" leaves the guests in place)`;
 }

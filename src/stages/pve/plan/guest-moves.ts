@@ -10,13 +10,19 @@ import type { PlacementMove } from '../placement/solver/problem.ts';
 import type { PlannedGuestMigration, MigrationPlanSummary, NodePlan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { findNodeSkipReason } from './skipped-nodes.ts';
+import { getDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**
  * Plans the drain of a single node from the current state. Guests on other nodes may be moved to free up memory.
  *
  * @returns `undefined` if no guest has to move.
  */
-export function planNodeEvacuation(node: string, cluster: ClusterState, config: Config): MigrationPlanSummary | undefined {
+export function planNodeEvacuation(
+  node: string,
+  cluster: ClusterState,
+  config: Config,
+  scope: DrainScope = 'all',
+): MigrationPlanSummary | undefined {
   const others = cluster.nodes.filter((other) => other.name !== node && findNodeSkipReason(other, config, []) === undefined);
   const search = searchGuestMoves(
     [node],
@@ -24,6 +30,7 @@ export function planNodeEvacuation(node: string, cluster: ClusterState, config: 
     cluster,
     config,
     others.map((other) => other.name),
+    scope === 'ha' ? [node] : [],
   );
   return search.problem.guests.some((guest) => search.problem.turns.includes(guest.node)) ? summarizeMoves(search) : undefined;
 }
@@ -41,7 +48,8 @@ export function searchMovesForNodePlans(
   const drained = nodePlans.filter((nodePlan) => nodePlan.drained || nodePlan.rebootReasons.length > 0);
   if (cluster.membership.kind === 'lone' || drained.length === 0) return undefined;
   const leaving = drained.map((nodePlan) => nodePlan.node);
-  return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config);
+  const haOnly = drained.flatMap(({ node, steps }) => (getDrainScope(steps) === 'ha' ? [node] : []));
+  return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config, [], haOnly);
 }
 
 /**
@@ -84,7 +92,11 @@ export function addGuestMovesToPlans(
     .sort((a, b) => a.at - b.at || a.index - b.index)
     .map(({ nodePlan }): NodePlan => {
       const turn = turns.get(nodePlan.node);
-      return turn === undefined ? nodePlan : { ...nodePlan, out: toPlannedMoves(turn.out), back: toPlannedMoves(turn.back) };
+      if (turn === undefined) return nodePlan;
+      // The solver also moves the guests on that an earlier turn has left on the node, but those outside HA stay during a drain of HA guests.
+      const stays = ({ guest, from }: PlacementMove) =>
+        from === turn.node && problem.guests[guest]?.mover === 'us' && getDrainScope(nodePlan.steps) === 'ha';
+      return { ...nodePlan, out: toPlannedMoves(turn.out.filter((move) => !stays(move))), back: toPlannedMoves(turn.back) };
     });
   return { nodePlans: ordered, moves };
 }

@@ -19,7 +19,7 @@ import {
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { chooseRebootMethod } from './reboot-method.ts';
 import { predictKernelTrialBoot } from './kernel-trial.ts';
-import { describeDrainReason } from './drain-reasons.ts';
+import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
 import {
   getHostFacts,
   buildNodeHealthBaseline,
@@ -29,6 +29,7 @@ import {
   isAutostartingGuests,
 } from '../discovery/node-selectors.ts';
 import { planRollbackSteps, planUnpinSteps } from './rollback-steps.ts';
+import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**
  * Plans a node's steps up to and including its package upgrade.
@@ -43,8 +44,9 @@ export function planStepsUpToAndIncludingUpgrade(
   drained: boolean,
   rebootReasons: readonly string[],
 ): readonly Step[] {
-  const why = rebootReasons[0] ?? describeDrainReason(set, isHaInUse(cluster), config.drain);
-  const steps: Step[] = drained ? [...planDrainSteps(name, cluster, why)] : [];
+  const why = rebootReasons[0] ?? describeDrainReason(set, cluster, config.drain);
+  const upgrade = { node: name, set, reboots: rebootReasons.length > 0, expectsHaGuests: true };
+  const steps: Step[] = drained ? [...planDrainSteps(name, cluster, why, chooseDrainScope(upgrade, cluster, config))] : [];
   if (!isEmptyPackageSet(set))
     steps.push({ id: buildNodeStepId(name, 'upgrade'), kind: 'upgrade', node: name, why: describePendingPackages(set), set });
   return [...planRollbackSteps(name, config), ...steps, ...planUnpinSteps(name, cluster, config)];
@@ -78,7 +80,8 @@ export function planStepsAfterUpgrade(
   const steps: Step[] = [];
   if (reboots) {
     const why = rebootReasons.join('; ');
-    if (emptied !== 'yes' && !isRepairedOutsideCluster(cluster, name, config.rollback)) steps.push(...planDrainSteps(name, cluster, why));
+    if (emptied !== 'yes' && !isRepairedOutsideCluster(cluster, name, config.rollback))
+      steps.push(...planDrainSteps(name, cluster, why, 'all'));
     if (listNodeOsds(cluster, name).length > 0)
       steps.push({
         id: buildNodeStepId(name, 'protect'),
@@ -154,7 +157,7 @@ export function planStepsUpToManualMaintenance(name: string, cluster: ClusterSta
     why: `${pluralize(osds, 'OSD')} may be down during the maintenance`,
   };
   return [
-    ...planDrainSteps(name, cluster, 'manual maintenance'),
+    ...planDrainSteps(name, cluster, 'manual maintenance', 'all'),
     ...(osds === 0 ? [] : [protect]),
     { id: buildNodeStepId(name, 'manual'), kind: 'manual', node: name, why: 'the last safety checks come first' },
   ];
@@ -222,6 +225,7 @@ function hasOldKernels({ kernel }: HostFacts): boolean {
  * the flag when it fires.
  *
  * @param isShutdownPending Whether guests that will be shut down for the reboot may still be running.
+ * @param scope The guests that must be off the node.
  */
 export function planStepsToRepeatOnResume(
   name: string,
@@ -230,6 +234,7 @@ export function planStepsToRepeatOnResume(
   after: readonly Step[],
   temporaryChanges: readonly TemporaryChange[],
   isShutdownPending: boolean,
+  scope: DrainScope,
 ): readonly Step[] {
   const { ceph } = cluster;
   const wasPutInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === name);
@@ -237,9 +242,9 @@ export function planStepsToRepeatOnResume(
   const why =
     wasPutInMaintenance && !isInMaintenance
       ? 'the node was taken out of HA maintenance mode, so guests may move back to it'
-      : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
+      : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)), scope);
   const drainSteps =
-    why === undefined || isRepairedOutsideCluster(cluster, name, config.rollback) ? [] : planDrainSteps(name, cluster, why);
+    why === undefined || isRepairedOutsideCluster(cluster, name, config.rollback) ? [] : planDrainSteps(name, cluster, why, scope);
   const hasNoout = ceph.known && ceph.value.kind === 'present' && hasNooutOnNode(ceph.value, name);
   return [
     ...drainSteps.filter((step) => step.kind !== 'maintenance-on' || !isInMaintenance),
@@ -248,11 +253,18 @@ export function planStepsToRepeatOnResume(
 }
 
 /** Returns why an already drained node must be drained again, or `undefined` if it has no running guests and will not start any. */
-function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Config, isShutdownPending: boolean): string | undefined {
+function findReasonToDrainAgain(
+  name: string,
+  cluster: ClusterState,
+  config: Config,
+  isShutdownPending: boolean,
+  scope: DrainScope,
+): string | undefined {
   const remaining = listGuestsToEvacuate(cluster, name, config).filter(
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
-  if (remaining.length > 0) return 'guests are running on the node again after it was drained';
+  if (remaining.some((guest) => isGuestInDrainScope(guest, scope, cluster, config)))
+    return 'guests are running on the node again after it was drained';
   if (!isShutdownPending && listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests are using storage on this node again';
   const { uptimeS, services } = getHostFacts(cluster, name);
@@ -260,8 +272,10 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
   return starts ? 'the node has rebooted since it was drained and may start its guests again' : undefined;
 }
 
-function planDrainSteps(name: string, cluster: ClusterState, why: string): readonly Step[] {
-  const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', node: name, why };
+function planDrainSteps(name: string, cluster: ClusterState, why: string, scope: DrainScope): readonly Step[] {
+  if (scope === 'none') return [];
+  const limits = scope === 'ha' ? ({ onlyHa: true, sparesStopped: true } as const) : {};
+  const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', node: name, why, ...limits };
   if (!isHaInUse(cluster)) return [drain];
   return [
     {

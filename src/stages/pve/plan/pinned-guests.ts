@@ -6,15 +6,16 @@ import { getGuestPolicy } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { formatList, pluralize } from '../../../model/text/format.ts';
-import { isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
-import { describeDrainReason, needsDrainBeforeUpgrade } from './drain-reasons.ts';
+import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
+import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 
 /** Lists the titles of the running guests that prevent a drain, if the node has its own `reboot: never`. */
-export function listPinnedGuests(node: string, cluster: ClusterState, config: Config): readonly string[] {
+export function listPinnedGuests(node: string, cluster: ClusterState, config: Config, scope: DrainScope = 'all'): readonly string[] {
   if (!isRebootHeldBack(config, node)) return [];
   return listActiveGuests(cluster, node)
-    .filter((guest) => isPinned(guest, cluster, config))
+    .filter((guest) => isGuestInDrainScope(guest, scope, cluster, config) && isPinned(guest, cluster, config))
     .map(formatGuestTitle);
 }
 
@@ -33,9 +34,9 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   const { host } = getNodeOrThrow(cluster, node);
   if (!isRebootHeldBack(config, node) || !host.answered || !host.facts.pending.known) return undefined;
   const set = host.facts.pending.value;
-  const guests = needsDrainBeforeUpgrade(set, false, cluster, config) ? listPinnedGuests(node, cluster, config) : [];
+  const guests = listPinnedGuests(node, cluster, config, chooseDrainScope({ node, set, reboots: false }, cluster, config));
   if (guests.length === 0) return undefined;
-  const cause = describeDrainReason(set, isHaInUse(cluster), config.drain);
+  const cause = describeDrainReason(set, cluster, config.drain);
   // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = `stop ${formatList(guests)}, then: proxroll run --node ${node}`;
   const why = `${pluralize(set.changes.length, 'update')} not installed: a drain is needed (${cause}), but ${formatList(guests)} cannot leave`;

@@ -23,12 +23,12 @@ import {
 } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
-import { describeDrainWithoutReboot, needsDrainBeforeUpgrade } from './drain-reasons.ts';
+import { chooseDrainScope, describeDrainWithoutReboot } from './drain-reasons.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { describeFileServerRestart } from './file-server-restarts.ts';
 import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
 import { describeUnusedFixes } from './reboot-reasons.ts';
-import { buildNodeHealthBaseline, getHostFacts, listActiveGuests, isHaInUse } from '../discovery/node-selectors.ts';
+import { buildNodeHealthBaseline, getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 import {
   planStepsAfterManualMaintenance,
   planStepsUpToManualMaintenance,
@@ -47,6 +47,8 @@ import { describeGuestsNeedingRestart } from './rollback-steps.ts';
 import { addCanarySteps, chooseCanaryOnlyNodes, putCanaryNodesFirst } from './canaries.ts';
 import { getNodeSettingKey } from '../../../config/node-settings.ts';
 import { findPinnedGuestsSkipReason } from './pinned-guests.ts';
+import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
+import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -67,13 +69,30 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
     const reason = result?.kind === 'left' ? result.reason : findNodeSkipReason(node, config, only);
     return reason === undefined ? [] : [{ subject: node.name, ...reason }];
   });
-  const ordered = addGuestMovesToPlans(putCanaryNodesFirst(sortNodePlans(nodePlans, cluster.ownNode), cluster, config), cluster, config);
+  const sorted = putCanaryNodesFirst(sortNodePlans(nodePlans, cluster.ownNode), cluster, config);
+  const ordered = addGuestMovesToPlans(planForArrivingHaGuests(sorted, cluster, config), cluster, config);
   return {
     takenAtMs: cluster.takenAtMs,
     ...ordered,
     nodePlans: addCanarySteps(ordered.nodePlans, cluster, config),
     skippedMachines: config.rollback === undefined ? skipped : skipped.filter(({ subject }) => only.includes(subject)),
   };
+}
+
+/**
+ * Plans the undrained nodes again whose turn follows that of an HA guest which does not return to its node. The HA manager's choice of target
+ * is not considered, because it changes with the load, and that must not invalidate an approval.
+ */
+function planForArrivingHaGuests(nodePlans: readonly NodePlan[], cluster: ClusterState, config: Config): readonly NodePlan[] {
+  if (config.return_guests) return nodePlans;
+  const staysAway = (guest: GuestFacts) =>
+    chooseEvacuationMethod(guest, cluster, config) === 'ha-manager' && !hasHaFailback(guest, cluster);
+  const first = nodePlans.findIndex(({ node, drained }) => drained && listActiveGuests(cluster, node).some(staysAway));
+  return nodePlans.map((nodePlan, index) => {
+    if (first < 0 || index <= first || nodePlan.drained) return nodePlan;
+    const again = buildNodePlan(nodePlan.node, cluster, config, false, true);
+    return again.kind === 'planned' ? again.nodePlan : nodePlan;
+  });
 }
 
 /** Plans `proxroll drain`. The plan is empty if the node is unknown or does not respond, which the checks report. */
@@ -92,7 +111,7 @@ export function buildManualNodePlan(name: string, cluster: ClusterState, config:
     rebootReasons: [],
     drained: true,
     guests: listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config)),
-    ...omitUndefined({ note: describeStaleReplicas(name, cluster, config) }),
+    ...omitUndefined({ note: describeStaleReplicas(name, 'all', cluster, config) }),
   };
 }
 
@@ -104,9 +123,16 @@ export type NodePlanResult =
  * Plans one node from its current state.
  *
  * @param hasCanaryTrial Gives the node a turn even if it has nothing to install.
+ * @param expectsHaGuests Plans the node as if it ran HA guests.
  * @throws If the node is unreachable. Call `findNodeSkipReason` first.
  */
-export function buildNodePlan(name: string, observed: ClusterState, config: Config, hasCanaryTrial = false): NodePlanResult {
+export function buildNodePlan(
+  name: string,
+  observed: ClusterState,
+  config: Config,
+  hasCanaryTrial = false,
+  expectsHaGuests = false,
+): NodePlanResult {
   const cluster = withPlannedKernelPins(observed, config);
   if (name === config.manualNode) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
@@ -142,7 +168,8 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
       };
     return { kind: 'left', reason: { why: skippedCeph.join('; '), remedy: formatManualCephRestart(cephRestarts.skipped) } };
   }
-  const drained = needsDrainBeforeUpgrade(set, reboots, cluster, config);
+  const scope = chooseDrainScope({ node: name, set, reboots, expectsHaGuests }, cluster, config);
+  const drained = scope !== 'none';
   const planned = [
     ...planStepsUpToAndIncludingUpgrade(name, observed, config, set, drained, reboots ? rebootReasons : []),
     ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
@@ -151,7 +178,9 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
   // here, so that a Ceph failover does not change the plan.
   const cephSteps = [...cephRestarts.steps].sort((a, b) => compareNamesIgnoringCase(a.id, b.id));
   const steps = [...scheduleGuestShutdown(planned, name, set, cluster, config), ...cephSteps];
-  const running = listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config));
+  const leaving = listActiveGuests(cluster, name)
+    .filter((guest) => isGuestInDrainScope(guest, scope, cluster, config))
+    .map((guest) => planGuestEvacuation(guest, cluster, config));
   // Guests with a shutdown policy keep running if the node does not reboot.
   const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return {
@@ -162,7 +191,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
       set,
       rebootReasons: reboots ? rebootReasons : [],
       drained,
-      guests: drained ? running.filter(({ method }) => !keepsGuestsRunning || !isShutdownMethod(method)) : [],
+      guests: leaving.filter(({ method }) => !keepsGuestsRunning || !isShutdownMethod(method)),
       ...buildNote(
         name === cluster.ownNode && cluster.nodes.length > 1 && config.rollback === undefined
           ? 'last, because proxroll runs here'
@@ -171,10 +200,10 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
           ? undefined
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         rebootReasons.length === 0 && cephSteps.length === 0 ? describeUnusedFixes(name, facts.unusedFixes)?.why : undefined,
-        drained && !reboots && running.length > 0 ? describeDrainWithoutReboot(set, isHaInUse(cluster), config.drain) : undefined,
+        !reboots && (leaving.length > 0 || scope === 'ha') ? describeDrainWithoutReboot(set, scope, cluster, config.drain) : undefined,
         describeEarlyShutdown(planned, name, set, cluster, config),
         describeFileServerRestart(name, steps, set, cluster, config),
-        drained || reboots ? describeStaleReplicas(name, cluster, config) : undefined,
+        describeStaleReplicas(name, getDrainScope(steps), cluster, config),
         ...skippedCeph,
         ...listPackageNotes(set),
         describeGuestsNeedingRestart(name, set, cluster),

@@ -128,14 +128,3 @@ function listStaleLibraryReasons({ restarts, changedSinceBoot }: HostFacts): rea
 function formatRunningKernel(facts: HostFacts): string {
   return facts.kernel.known ? facts.kernel.value.running : 'an unknown one';
 }
-
-/** Upgrading these packages restarts something that running guests or the HA manager depend on. */
-const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr)$/;
-const disruptsHa = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
-
-/** Returns the pending packages that should only be upgraded on a drained node, even if it does not reboot. */
-export function listDisruptivePackages(set: PackageSet, haInUse: boolean): readonly string[] {
-  return set.changes
-    .filter((change) => change.from !== undefined && (disruptsGuests.test(change.name) || (haInUse && disruptsHa.test(change.name))))
-    .map((change) => change.name);
-}

@@ -17,6 +17,7 @@ import { freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodes } from '
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
+import { getDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**
  * Repeats the drain before the node's upgrade. Does nothing if the upgrade is running or finished, or if the first drain is still in
@@ -41,7 +42,7 @@ export async function drainAgainBeforeUpgrade(
   if (booted && !afterPause) return;
   // An upgrade that has not begun checks the votes itself.
   if (context.state().steps.get(upgrade.id)?.status === 'in-flight') await waitForOtherNodes(node, cluster, context);
-  const emptied = drain === undefined ? [] : planRepeatedDrain(node, cluster, before, context);
+  const emptied = drain === undefined ? [] : planRepeatedDrain(node, cluster, before, context, getDrainScope([drain]));
   await executeRepeatedSteps(node, booted ? [...emptied, buildRepeatedUpgradeStep(upgrade, context)] : emptied, context);
 }
 
@@ -87,12 +88,18 @@ export async function restoreHaMaintenanceForDrain(node: string, context: RunCon
   if (maintenance?.status === 'done' && isDraining && !isInMaintenance) await executeRepeatedSteps(node, [maintenance.step], context);
 }
 
-function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedStepGroup, context: RunContext): readonly Step[] {
+function planRepeatedDrain(
+  node: string,
+  cluster: ClusterState,
+  wave: PlannedStepGroup,
+  context: RunContext,
+  scope: DrainScope = 'all',
+): readonly Step[] {
   const { steps: known, temporaryChanges } = context.state();
   const isSpared =
     hasGuestsLeftToShutDown(wave.steps, (step) => isStepDone(step, context)) ||
     sparesNewlyStartedGuests(findStepOfKind(wave, 'upgrade'), context);
-  const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, temporaryChanges, isSpared);
+  const again = planStepsToRepeatOnResume(node, cluster, context.runtime.config, wave.steps, temporaryChanges, isSpared, scope);
   const last = findStepOfKind(wave, 'stop-guests');
   const steps = isSpared ? excludeShutdownGuestsFromDrains(again) : last === undefined ? again : addGuestShutdownStepOnResume(again, last);
   return steps.filter(({ id }) => known.get(id)?.status !== 'waiting');

@@ -8,7 +8,7 @@ import { recordGuestHealthBaselines, recordMigratedGuestBaselines, recordNodeBas
 import { retryTransientErrors } from '../../../engine/steps/retry.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { isIpAddress, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
-import { listRestartedGuests } from '../../../gates/disrupted-machines.ts';
+import { listGuestsDisruptedByStep, listRestartedGuests } from '../../../gates/disrupted-machines.ts';
 import { buildRollbackBaseline } from '../../../gates/rollback-baseline.ts';
 import { judgeNodeByRecord } from '../../../gates/watched-nodes.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -19,6 +19,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
 import { buildNodeHealthBaseline } from '../discovery/node-selectors.ts';
+import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 
 const timeoutMs = 2 * 60_000;
 
@@ -52,13 +53,20 @@ export async function recordTurnBaselines(node: string, steps: readonly Step[], 
   const identity = nodeToMachineIdentity(getNodeOrThrow(cluster, node));
   const addresses = [...identity.addresses, ...hosted.flatMap(({ server, isOnNode }) => (isOnNode ? [server] : []))];
   await retryTransientErrors(retry, () => recordNodeBaseline({ ...identity, addresses }, context), context);
-  if (!steps.some(({ kind }) => kind === 'drain')) return;
-  const guests = listRestartedGuests(node, cluster, context.state().plan, context.runtime.config);
+  const { config } = context.runtime;
+  const scope = getDrainScope(steps);
+  if (scope === 'none') return;
+  const { plan } = context.state();
+  const guests =
+    scope === 'all'
+      ? listRestartedGuests(node, cluster, plan, config)
+      : steps.flatMap((step) => (step.kind === 'drain' ? listGuestsDisruptedByStep(step, cluster, plan, config) : []));
   await recordGuestHealthBaselines(node, guests, context, (guest) =>
     hosted.flatMap(({ server, vmid }) => (vmid === guest.vmid ? [server] : [])),
   );
   const migrated = valueOrDefault(cluster.guests, []).filter(
-    (guest) => guest.node === node && isKnownToBeRunning(guest) && !guests.includes(guest),
+    (guest) =>
+      guest.node === node && isKnownToBeRunning(guest) && isGuestInDrainScope(guest, scope, cluster, config) && !guests.includes(guest),
   );
   await recordMigratedGuestBaselines(node, migrated, context);
 }

@@ -8,9 +8,9 @@ import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../
 import type { QuorumFacts } from '../../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, type EvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import {
+  willTakeNodeOutOfService,
   buildReadFailureFinding,
   createPreflightContext,
-  getSeverityOfDrainProblem,
   type PreflightCheck,
   type PreflightContext,
   type FindingWithoutCheckName,
@@ -90,7 +90,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
   if (verdict.kind !== 'loses-quorum') return [];
   const votes = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const headline = `the cluster would lose quorum while ${node} is down`;
-  const common = { severity: getSeverityOfDrainProblem(node, context), subject: node };
+  const common = { severity: willTakeNodeOutOfService(node, context) ? 'blocker' : 'warning', subject: node } as const;
   const offer = (...fixes: readonly SuggestedFix[]) => ({ advice: formatSuggestedFixes(fixes), fixes });
   if (qdeviceGuest !== undefined && assessQuorumWithoutNode(quorum, cluster.nodes, node).kind === 'yes')
     return {
@@ -129,8 +129,9 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
 /** Suggests `reboot: never` for the node, if the problem would then be only a warning. */
 function suggestHoldingBackReboot(node: string, context: PreflightContext): readonly SuggestedFix[] {
   const { cluster, config, scope } = context;
-  if (!mayHoldBackReboots(context) || !context.willEvacuate(node)) return [];
-  if (createPreflightContext(cluster, withNodeSettings(config, [node], { reboot: 'never' }), scope).willEvacuate(node)) return [];
+  if (!mayHoldBackReboots(context) || !willTakeNodeOutOfService(node, context)) return [];
+  if (willTakeNodeOutOfService(node, createPreflightContext(cluster, withNodeSettings(config, [node], { reboot: 'never' }), scope)))
+    return [];
   return [suggestNodeSetting(`reboot ${node} yourself when it suits you`, config, [node], 'reboot', 'never')];
 }
 

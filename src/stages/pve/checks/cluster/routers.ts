@@ -10,7 +10,12 @@ import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatList, formatShortList } from '../../../../model/text/format.ts';
-import { getSeverityOfDrainProblem, type FindingWithoutCheckName, type PreflightContext } from '../check-context.ts';
+import {
+  willTakeNodeOutOfService,
+  getSeverityOfGuestProblem,
+  type FindingWithoutCheckName,
+  type PreflightContext,
+} from '../check-context.ts';
 import { buildGuestPolicyFix, suggestMigrating } from '../guests/policy-fixes.ts';
 import { suggestNodeSetting } from '../../../../config/node-settings.ts';
 
@@ -34,7 +39,7 @@ function findNodeRouterProblem(guest: GuestFacts, context: PreflightContext): Fi
     suggestNodeSetting(`patch ${guest.node} by hand`, config, [guest.node], 'patch', false),
   ];
   return {
-    severity: getSeverityOfDrainProblem(guest.node, context),
+    severity: getSeverityOfGuestProblem(guest, context),
     subject: guest.node,
     headline: `the nodes would lose contact with each other: their traffic is routed through ${formatGuestTitle(guest)}, which stops for the reboot of ${guest.node}`,
     evidence: `it is the gateway ${formatNodeConnections(connections)}`,
@@ -76,7 +81,7 @@ function findQdeviceRouterProblem(
     ...(losesQuorum && mayAcceptLoss ? [{ how: 'give it the leave policy and set accept_quorum_loss: true' }] : []),
   ];
   return {
-    severity: getSeverityOfDrainProblem(guest.node, context),
+    severity: getSeverityOfGuestProblem(guest, context),
     subject: guest.node,
     headline,
     evidence,
@@ -90,7 +95,7 @@ function findUntestableGuests(node: string, guests: readonly GuestFacts[], conte
   const { cluster, config } = context;
   const hidden = listNodesWithHiddenQdeviceRoute(cluster).filter((name) => name !== node);
   const left = guests.filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'leave');
-  if (hidden.length === 0 || left.length === 0 || !context.willEvacuate(node)) return [];
+  if (hidden.length === 0 || left.length === 0 || !willTakeNodeOutOfService(node, context)) return [];
   return [
     {
       severity: 'warning',

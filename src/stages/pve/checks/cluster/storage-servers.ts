@@ -22,7 +22,14 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { isHaManagedGuest, chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { buildGuestPolicyFix } from '../guests/policy-fixes.ts';
-import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
+import {
+  willEvacuateGuest,
+  willTakeNodeOutOfService,
+  buildReadFailureFinding,
+  type PreflightCheck,
+  type PreflightContext,
+  type FindingWithoutCheckName,
+} from '../check-context.ts';
 
 export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
   const { cluster, config } = context;
@@ -39,7 +46,12 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
         ],
   );
   const outages = leaving.flatMap((node) =>
-    forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
+    forecastStorageOutages(node, cluster, config)
+      .filter(
+        ({ provider, moves }) =>
+          willTakeNodeOutOfService(node.name, context) || (moves && provider?.node === node.name && willEvacuateGuest(provider, context)),
+      )
+      .flatMap((outage) => describeOutage(outage, node.name, context)),
   );
   const unread = (leaving.length === 0 ? [] : listUnreadStorageFacts(cluster)).map(({ node, what, why }) =>
     buildReadFailureFinding(node, `cannot read ${what} on ${node}`, why),
@@ -53,14 +65,13 @@ export const checkStorageOutagesDuringReboot: PreflightCheck = (context) => {
 };
 
 /** An unknown server blocks the run only if a guest that may be that server would stop. */
-function describeUnidentifiedStorages(
-  leaving: readonly string[],
-  { cluster, config }: PreflightContext,
-): readonly FindingWithoutCheckName[] {
+function describeUnidentifiedStorages(leaving: readonly string[], context: PreflightContext): readonly FindingWithoutCheckName[] {
+  const { cluster, config } = context;
   return (leaving.length === 0 ? [] : listUnidentifiedStorages(cluster, config)).map((unidentified) => {
     const stopping = valueOrDefault(cluster.guests, []).filter(
       (guest) =>
         leaving.includes(guest.node) &&
+        willEvacuateGuest(guest, context) &&
         mayGuestBeRunning(guest) &&
         evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind) &&
         mayServeUnidentifiedStorage(guestToMachineIdentity(guest), unidentified),

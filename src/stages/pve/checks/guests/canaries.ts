@@ -26,7 +26,7 @@ import { guestKinds } from '../../../../model/packages/guest-runtime.ts';
 import type { PackageVersion } from '../../../../model/plan/step.ts';
 import { formatList, formatShortList } from '../../../../model/text/format.ts';
 import { describeUnreadableTrials } from '../nodes/failed-kernels.ts';
-import type { FindingWithoutCheckName, PreflightCheck, PreflightContext } from '../check-context.ts';
+import { willEvacuateGuest, type FindingWithoutCheckName, type PreflightCheck, type PreflightContext } from '../check-context.ts';
 
 export const checkCanaries: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
@@ -52,10 +52,14 @@ function listPending({ hosts }: PreflightContext) {
 }
 
 function listTrials(context: PreflightContext): readonly CanaryTrial[] {
-  const { cluster, config, willEvacuate } = context;
+  const { cluster, config, predictDrainScope } = context;
   const turns = listPending(context);
   return turns.flatMap(({ node, set }) =>
-    listCanaryTrials({ node, set, isEvacuated: willEvacuate(node), awaited: listAwaitedUpdates(node, turns, cluster) }, cluster, config),
+    listCanaryTrials(
+      { node, set, drainScope: predictDrainScope(node), awaited: listAwaitedUpdates(node, turns, cluster) },
+      cluster,
+      config,
+    ),
   );
 }
 
@@ -90,10 +94,10 @@ function describeFailures(context: PreflightContext): readonly FindingWithoutChe
 
 /** The disruption gate would refuse the restart of such a canary, but only after its node has been upgraded. */
 function describeCanariesInUse(context: PreflightContext): readonly FindingWithoutCheckName[] {
-  const { cluster, config, willEvacuate } = context;
+  const { cluster, config } = context;
   const getMethod = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config);
   return listTrials(context)
-    .filter(({ guest }) => !willEvacuate(guest.node) || !evacuationRestartsGuest(getMethod(guest), guest.kind))
+    .filter(({ guest }) => !willEvacuateGuest(guest, context) || !evacuationRestartsGuest(getMethod(guest), guest.kind))
     .flatMap(({ guest }): readonly FindingWithoutCheckName[] => {
       const consumers = listGuestsUsingMachineStorage(guestToMachineIdentity(guest), cluster).filter((one) => getMethod(one) !== 'leave');
       const [unidentified] = listStoragesPossiblyServed([guestToMachineIdentity(guest)], cluster, config);

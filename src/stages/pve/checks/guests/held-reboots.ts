@@ -3,11 +3,16 @@ import { isRebootHeldBack, isRebootOnlyConfig, suggestNodeSetting } from '../../
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import type { SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatList } from '../../../../model/text/format.ts';
-import type { PreflightContext } from '../check-context.ts';
+import { willEvacuateGuest, type PreflightContext } from '../check-context.ts';
 
 /** Returns true if the administrator has chosen to reboot the node personally, so that guests which cannot leave it are no news. */
 export function keepsGuestsInPlace(node: string, { config, willEvacuate }: PreflightContext): boolean {
   return isRebootHeldBack(config, node) && !willEvacuate(node);
+}
+
+/** The same for one guest, which may stay while the node's HA guests leave. */
+export function keepsGuestInPlace(guest: GuestFacts, context: PreflightContext): boolean {
+  return isRebootHeldBack(context.config, guest.node) && !willEvacuateGuest(guest, context);
 }
 
 /** Suggests `reboot: never` for the nodes of these guests, except where the setting would not let this run continue. */

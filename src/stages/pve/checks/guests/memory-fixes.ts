@@ -21,19 +21,20 @@ export function planCheckedMoves({
   cluster,
   config,
   scope,
-}: Pick<PreflightContext, 'cluster' | 'config' | 'scope'>): MigrationPlanSummary | undefined {
+  predictDrainScope,
+}: Pick<PreflightContext, 'cluster' | 'config' | 'scope' | 'predictDrainScope'>): MigrationPlanSummary | undefined {
   return scope.when === 'start'
     ? buildClusterPlan(cluster, config, scope.only ?? []).moves
-    : planNodeEvacuation(scope.node, cluster, config);
+    : planNodeEvacuation(scope.node, cluster, config, predictDrainScope(scope.node));
 }
 
 /**
  * Suggests the release of a hold, and memory settings, with which the guests would fit on the other nodes. Each setting is tested by planning all migrations again, so
  * call this function only after the normal planning has failed.
  */
-export function suggestMemorySettings({ cluster, config, scope }: PreflightContext): readonly SuggestedFix[] {
+export function suggestMemorySettings({ cluster, config, scope, predictDrainScope }: PreflightContext): readonly SuggestedFix[] {
   const fits = (otherCluster: ClusterState, otherConfig: Config) =>
-    (planCheckedMoves({ cluster: otherCluster, config: otherConfig, scope })?.kind ?? 'planned') === 'planned';
+    (planCheckedMoves({ cluster: otherCluster, config: otherConfig, scope, predictDrainScope })?.kind ?? 'planned') === 'planned';
   const sizedByUsage = { ...cluster, guests: mapQueryResult(cluster.guests, (guests) => withVmMemorySetting(guests, 'used')) };
   const withoutReserve = { ...config, limits: { ...config.limits, memory_reserve_percent: 0 } };
   const byUsage = 'plan with the memory that VMs actually use (for a single VM, lower its balloon value instead)';
@@ -48,9 +49,10 @@ export function suggestMemorySettings({ cluster, config, scope }: PreflightConte
 }
 
 /** Suggests an HA scheduler that considers memory, if the HA manager would then pick nodes on which all guests fit. */
-export function suggestHaScheduler({ cluster, config, scope }: PreflightContext): readonly SuggestedFix[] {
+export function suggestHaScheduler(context: PreflightContext): readonly SuggestedFix[] {
+  const { cluster } = context;
   if (!isBasicHaScheduler(cluster.crs)) return [];
-  const moves = planCheckedMoves({ cluster: { ...cluster, crs: 'ha=static' }, config, scope });
+  const moves = planCheckedMoves({ ...context, cluster: { ...cluster, crs: 'ha=static' } });
   return moves?.kind === 'planned' ? [{ how: 'make the HA manager consider memory (crs: ha=static in datacenter.cfg)' }] : [];
 }
 

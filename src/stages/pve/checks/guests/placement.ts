@@ -4,6 +4,7 @@ import { placeGuests, type GuestPlacementResult } from '../../placement/targets.
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
+import { isGuestInDrainScope } from '../../../../model/plan/drain-scope.ts';
 
 // The placement of guests is cached, because two checks need it and it is expensive to compute. The cache only saves time and never changes
 // a result.
@@ -19,12 +20,16 @@ export function getGuestPlacementForDrain(node: string, context: PreflightContex
 
 /**
  * Lists the guests that proxroll or the HA manager would migrate. It omits guests that are locked or in an abnormal or unknown state,
- * which other checks report.
+ * which other checks report. For a node that is not drained, it lists those that a reboot would migrate.
  */
-export function listGuestsToMigrate(node: string, { cluster, config }: PreflightContext): readonly GuestFacts[] {
+export function listGuestsToMigrate(node: string, { cluster, config, predictDrainScope }: PreflightContext): readonly GuestFacts[] {
+  const scope = predictDrainScope(node) === 'ha' ? 'ha' : 'all';
   return listActiveGuests(cluster, node).filter(
     (guest) =>
-      canBePlaced(guest) && guest.ha?.requested !== 'stopped' && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)),
+      isGuestInDrainScope(guest, scope, cluster, config) &&
+      canBePlaced(guest) &&
+      guest.ha?.requested !== 'stopped' &&
+      evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)),
   );
 }
 

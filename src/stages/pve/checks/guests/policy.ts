@@ -19,14 +19,14 @@ import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
-  getSeverityOfDrainProblem,
+  getSeverityOfGuestProblem,
   type PreflightCheck,
   type PreflightContext,
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
-import { keepsGuestsInPlace, suggestHoldingBackReboots } from './held-reboots.ts';
+import { keepsGuestInPlace, suggestHoldingBackReboots } from './held-reboots.ts';
 
 export const checkGuestPolicy: PreflightCheck = (context) => {
   const { config, cluster } = context;
@@ -34,7 +34,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
   return context.checkedNodes.flatMap((node) =>
     listActiveGuests(cluster, node.name).flatMap((guest): PreflightCheckFindings => {
       const toFinding = (headline: string, evidence: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => {
-        const common = { severity: getSeverityOfDrainProblem(node.name, context), subject: formatGuestTitle(guest) };
+        const common = { severity: getSeverityOfGuestProblem(guest, context), subject: formatGuestTitle(guest) };
         return { ...common, headline: `${formatGuestTitle(guest)} ${headline}`, evidence, advice: formatSuggestedFixes(fixes), fixes };
       };
       const setting = resolveGuestPolicy(guest, config);
@@ -51,7 +51,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
           suggestWorkingPolicies(guest, context).slice(0, maxSuggestedFixes),
         );
       const policy = getGuestPolicy(guest, config);
-      if (policy === 'block' && !keepsGuestsInPlace(node.name, context))
+      if (policy === 'block' && !keepsGuestInPlace(guest, context))
         return toFinding(
           `keeps ${node.name} from rebooting`,
           `its policy is block${formatPolicySource(guest, config)}`,

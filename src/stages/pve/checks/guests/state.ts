@@ -4,8 +4,9 @@ import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool }
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
+  willEvacuateGuest,
   buildReadFailureFinding,
-  getSeverityOfDrainProblem,
+  getSeverityOfGuestProblem,
   type PreflightCheck,
   type PreflightContext,
   type FindingWithoutCheckName,
@@ -25,14 +26,14 @@ export const checkGuestLocks: PreflightCheck = (context) => {
     if (!mayGuestBeRunning(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
       return {
-        severity: getSeverityOfDrainProblem(guest.node, context),
+        severity: getSeverityOfGuestProblem(guest, context),
         subject: title,
         headline: `${title} on ${guest.node} is locked (${guest.lock})`,
         evidence: `task ${task.type} holds the lock; ${task.upid}`,
         advice: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
-      severity: mayGuestBeRunning(guest) ? getSeverityOfDrainProblem(guest.node, context) : 'warning',
+      severity: mayGuestBeRunning(guest) ? getSeverityOfGuestProblem(guest, context) : 'warning',
       subject: title,
       headline: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
       evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
@@ -49,7 +50,7 @@ export const checkGuestsCanBeMovedOrStopped: PreflightCheck = (context) => {
 
 function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightCheckFindings {
   const title = formatGuestTitle(guest);
-  const isBlocking = context.willEvacuate(guest.node);
+  const isBlocking = willEvacuateGuest(guest, context);
   const severity = isBlocking ? 'unknown' : 'warning';
   const toUnknown = (headline: string, why: string): FindingWithoutCheckName => ({
     severity,
@@ -62,7 +63,7 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
   const status = guest.status.value;
   if (status.kind === 'odd')
     return {
-      severity: getSeverityOfDrainProblem(guest.node, context),
+      severity: getSeverityOfGuestProblem(guest, context),
       subject: title,
       headline: `${title} on ${guest.node} is neither running nor stopped`,
       evidence: `its state is ${status.word}`,
@@ -88,7 +89,7 @@ function describePausedGuest(guest: GuestFacts, context: PreflightContext): Find
     ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks'], [guest], context),
   ];
   return {
-    severity: getSeverityOfDrainProblem(guest.node, context),
+    severity: getSeverityOfGuestProblem(guest, context),
     subject: title,
     headline: `${title} on ${guest.node} is paused, and a paused VM cannot be shut down`,
     evidence: `its policy is ${getGuestPolicy(guest, context.config)}`,

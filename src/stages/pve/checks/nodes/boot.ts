@@ -28,7 +28,7 @@ export const checkBootLoader: PreflightCheck = (context) => listBootFindings(con
 
 export const checkNodeWillBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
 
-function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightContext): readonly BootFinding[] {
+function listBootFindings({ hosts, scope, config, predictDrainScope }: PreflightContext): readonly BootFinding[] {
   // Pending packages are ignored when the reboot is imminent, because they will not be installed before that reboot.
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   return hosts.flatMap(({ node, facts }) => {
@@ -43,7 +43,7 @@ function listBootFindings({ hosts, scope, config, willEvacuate }: PreflightConte
       facts,
       nextKernel: trial ?? findNewKernel(facts, pending),
       pendingPackages: pending.changes.map(({ name }) => name),
-      willReboot: isImminent || (willEvacuate(node) && !isNodeNeverRebooted(config, node)),
+      willReboot: isImminent || (predictDrainScope(node) === 'all' && !isNodeNeverRebooted(config, node)),
     });
   });
 }

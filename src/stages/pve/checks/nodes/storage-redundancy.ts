@@ -15,13 +15,13 @@ import {
 import { buildReadFailureFinding, type FindingWithoutCheckName, type PreflightCheck } from '../check-context.ts';
 
 /** Reports redundancy problems in DRBD, multipath and GlusterFS. A problem blocks the run only if the node will be drained or rebooted. */
-export const checkStorageRedundancy: PreflightCheck = ({ hosts, willEvacuate }) =>
+export const checkStorageRedundancy: PreflightCheck = ({ hosts, predictDrainScope }) =>
   hosts.flatMap(({ node, facts: { redundancy } }): readonly FindingWithoutCheckName[] => {
     if (redundancy === undefined) return [];
     const findings = redundancy.known
       ? redundancy.value.flatMap((storage) => checkStorageSystem(node, storage))
       : [buildReadFailureFinding(node, `cannot determine whether ${node} uses DRBD, multipath or GlusterFS`, redundancy.why)];
-    return willEvacuate(node) ? findings : findings.map((finding) => ({ ...finding, severity: 'warning' }));
+    return predictDrainScope(node) === 'all' ? findings : findings.map((finding) => ({ ...finding, severity: 'warning' }));
   });
 
 type ReportedRisk = Exclude<VolumeRebootRisk, 'none'>;

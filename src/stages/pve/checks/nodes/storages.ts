@@ -61,7 +61,7 @@ function storesGuestDisks(row: StorageFacts): boolean {
 }
 
 /** Checks the health of ZFS pools, because a pool that has lost a disk may not import after a reboot. */
-export const checkZfs: PreflightCheck = ({ hosts, willEvacuate }) =>
+export const checkZfs: PreflightCheck = ({ hosts, predictDrainScope }) =>
   hosts.flatMap(({ node, facts: { zfs } }): PreflightCheckFindings => {
     if (!zfs.known) return buildReadFailureFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
     if (zfs.value.kind !== 'unhealthy') return [];
@@ -69,7 +69,7 @@ export const checkZfs: PreflightCheck = ({ hosts, willEvacuate }) =>
     if (pools.length > 0)
       return pools.map((pool) => {
         const finding = describePool(node, pool);
-        return lacksOnlyRedundancy(pool) && !willEvacuate(node) ? { ...finding, severity: 'warning' } : finding;
+        return lacksOnlyRedundancy(pool) && predictDrainScope(node) !== 'all' ? { ...finding, severity: 'warning' } : finding;
       });
     return {
       severity: 'blocker',
