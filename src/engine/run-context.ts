@@ -16,6 +16,7 @@ import type { RemoteJobWatcherMap } from './steps/remote-jobs.ts';
 import { measureAge } from '../model/time/age.ts';
 import type { Timekeeper } from './journal/timekeeper.ts';
 import { readTimeline } from './journal/timeline.ts';
+import { withShutdownFallbacks } from '../gates/shutdown-fallback.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext extends ControlRequestReader {
@@ -70,7 +71,8 @@ export function createRunContext(
 ): RunContext {
   const { clock } = runtime.ports;
   const { timekeeper } = journal;
-  let current = initialState;
+  const withPlannedChoices = (cluster: ClusterState): ClusterState => withShutdownFallbacks(cluster, runtime.config, journal.state.plan);
+  let current = withPlannedChoices(initialState);
   // The initial state may already be old, because taking the lock can take a while.
   let discoveredAtMs = clock.elapsed() - measureAge(timekeeper.readTimeline(), initialState.takenAtMs).ms;
   let prefetched: { readonly beganMs: number; readonly discovery: Promise<ClusterState> } | undefined;
@@ -98,7 +100,7 @@ export function createRunContext(
       const reusable = prefetched !== undefined && clock.elapsed() - prefetched.beganMs < maxPrefetchAgeMs ? prefetched : undefined;
       prefetched = undefined;
       const { beganMs, discovery } = reusable ?? { beganMs: clock.elapsed(), discovery: timekeeper.observeCluster(discover) };
-      const next = await discovery;
+      const next = withPlannedChoices(await discovery);
       current = { ...next, guests: mapQueryResult(next.guests, (guests) => withPeakMemoryUsage(guests, current.guests)) };
       discoveredAtMs = beganMs;
       hosts.updateNodes(current);

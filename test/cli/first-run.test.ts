@@ -35,11 +35,14 @@ test('run offers to shut down guests that cannot migrate, saves the choice and f
   assert.equal((await service.calls(['run'], asked)).exit, 0);
   assert.match(
     asked.out.written,
-    /each is then\sdown for about 5 to 10 min\. This adds the following to \/etc\/proxroll\/config\.yaml:\n\n {4}guests\.policy\.all: shutdown\n/,
+    /each is then\sdown for about 5 to 10 min\. The same then goes for any new guest that cannot move\. This adds the\sfollowing to \/etc\/proxroll\/config\.yaml:\n\n {4}guests\.policy\.all: migrate-or-shutdown\n/,
   );
   assert.match(asked.out.written, /\nReady: 3 nodes, 33 packages, 3 reboots, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);
-  assert.equal(service.config, `${config}\n# Guests that proxroll shuts down while their node reboots.\nguests.policy.all: shutdown\n`);
+  assert.equal(
+    service.config,
+    `${config}\n# Guests that proxroll shuts down while their node reboots.\nguests.policy.all: migrate-or-shutdown\n`,
+  );
   assert.match((await service.calls(['status'])).out, /: 3 nodes patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 
@@ -49,7 +52,7 @@ test('run starts and writes nothing when the choice is declined, and explains wh
   assert.equal((await service.calls(['run'], asked)).exit, 3);
   assert.match(
     asked.out.written,
-    /Shut them down for the reboot\? \[y\/N\] n\n[^]*\nA run cannot start: 1 reason\.[^]*guests\.policy\.all: shutdown/,
+    /Shut them down for the reboot\? \[y\/N\] n\n[^]*\nA run cannot start: 1 reason\.[^]*guests\.policy\.all: migrate-or-shutdown/,
   );
   assert.deepEqual([service.config, await service.ends()], [config, undefined]);
 });
@@ -57,7 +60,7 @@ test('run starts and writes nothing when the choice is declined, and explains wh
 test('run does not prompt without a terminal', async () => {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const { exit, out } = await service.calls(['run', '--yes']);
-  assert.match(out, /A run cannot start: 1 reason\.[^]*guests\.policy\.all: shutdown/);
+  assert.match(out, /A run cannot start: 1 reason\.[^]*guests\.policy\.all: migrate-or-shutdown/);
   assert.deepEqual([exit, service.config], [3, config]);
 });
 

@@ -25,6 +25,7 @@ import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { decodeServiceTarget } from '../../engine/lifecycle/run-request.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';
+import { fallbackPolicyLine } from '../../model/guests/evacuation-method.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
@@ -160,7 +161,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
 }
 
 /**
- * Offers to set the `shutdown` policy for guests that cannot be migrated. Such guests often block the first run on a cluster,
+ * Offers a policy that shuts down the guests that cannot be migrated. Such guests often block the first run on a cluster,
  * or keep a single node from rebooting.
  *
  * @returns True if the configuration was changed, so that the run should be planned again.
@@ -185,13 +186,14 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
   const them = isOne ? 'it' : 'them';
   const those = blocking.length === 0 ? 'their node reboots: each' : 'their own node reboots, one node after the other: each';
   const choice = `proxroll can shut ${them} down while ${isOne ? 'its node reboots: it' : those} is then down for ${formatExpectedDowntime(earlier)}.`;
+  const scope = blocking.length > 0 && lines.includes(fallbackPolicyLine) ? ' The same then goes for any new guest that cannot move.' : '';
   session.print(
     [
       ...stuckGuestFindings.flatMap(({ headline, evidence, leavesReboot }) =>
         wrapText(leavesReboot === true ? `${capitalizeSentence(headline)}: ${evidence}.` : `${headline}.`, width),
       ),
       '',
-      ...wrapText(`${choice} This adds the following to ${file}:`, width),
+      ...wrapText(`${choice}${scope} This adds the following to ${file}:`, width),
       '',
       ...lines.map((line) => `    ${line}`),
       '',

@@ -68,6 +68,8 @@ const migrations = list(
 const evacuation = object<Item<NodePlan['guests']>>({
   ...guestFields,
   method: [oneOf(...evacuationMethods), 'How the guest is taken off the node.', { formerly: 'way' }],
+  policy: [optional(oneOf('migrate-or-shutdown')), 'Present if proxroll has chosen between a migration and a shutdown.'],
+  cannotMove: [optional(text), 'Why that choice is a shutdown.'],
   restarts: [flag, 'True if that restarts the guest.'],
   memoryBytes: [optional(number), "The guest's memory."],
 });

@@ -26,6 +26,8 @@ export interface ClusterState {
   readonly nodes: readonly NodeFacts[];
   /** The guests are sorted by VMID. */
   readonly guests: QueryResult<readonly GuestFacts[]>;
+  /** For each guest that the policy `migrate-or-shutdown` shuts down, why it cannot move. The keys are VMIDs. */
+  readonly shutdownFallbacks?: Readonly<Record<number, string>>;
   readonly storages: QueryResult<readonly StorageFacts[]>;
   /**
    * The backups found on storages. Storages are queried only if `backups.newest` is set, and querying stops once every guest has a recent

@@ -38,7 +38,8 @@ export function chooseEvacuationMethod(guest: GuestFacts, cluster: ClusterState,
   return chooseEvacuationMethodForPolicy(getGuestPolicy(guest, config), guest, cluster);
 }
 
-export function chooseEvacuationMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, cluster: ClusterState): EvacuationMethod {
+export function chooseEvacuationMethodForPolicy(configured: GuestPolicy, guest: GuestFacts, cluster: ClusterState): EvacuationMethod {
+  const policy = toEffectivePolicy(configured, guest, cluster);
   if (policy === 'block') return 'block';
   if (isHaManagedGuest(guest, cluster)) return policy === 'shutdown' ? 'ha-stop' : 'ha-manager';
   if (policy === 'shutdown' || policy === 'leave') return policy;
@@ -91,8 +92,11 @@ export function evacuationRestartsGuest(method: EvacuationMethod, kind: GuestKin
 }
 
 /** The policies are ordered from least to most disruptive. */
-export const guestPolicies = ['migrate', 'migrate-with-disks', 'restart', 'shutdown', 'leave', 'block'] as const;
+export const guestPolicies = ['migrate', 'migrate-with-disks', 'restart', 'migrate-or-shutdown', 'shutdown', 'leave', 'block'] as const;
 export type GuestPolicy = (typeof guestPolicies)[number];
+
+/** The line of configuration that is suggested for guests that cannot move. */
+export const fallbackPolicyLine = 'guests.policy.all: migrate-or-shutdown';
 
 /** The part of the configuration that sets guest policies. The keys are selectors. */
 export interface GuestPolicyConfig {
@@ -108,6 +112,18 @@ export function getGuestPolicy(guest: SelectableGuest, config: GuestPolicyConfig
   const setting = resolveGuestPolicy(guest, config);
   if (setting.kind === 'set') return setting.value;
   return setting.kind === 'unset' ? 'migrate' : 'block';
+}
+
+/** Returns the guest's policy, with `migrate-or-shutdown` replaced by the one that was chosen for this guest. */
+export function getEffectiveGuestPolicy(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): EffectiveGuestPolicy {
+  return toEffectivePolicy(getGuestPolicy(guest, config), guest, cluster);
+}
+
+type EffectiveGuestPolicy = Exclude<GuestPolicy, 'migrate-or-shutdown'>;
+
+function toEffectivePolicy(policy: GuestPolicy, { vmid }: GuestFacts, { shutdownFallbacks }: ClusterState): EffectiveGuestPolicy {
+  if (policy !== 'migrate-or-shutdown') return policy;
+  return shutdownFallbacks?.[vmid] === undefined ? 'migrate' : 'shutdown';
 }
 
 /** Returns the key under `guests.policy` that decides about the guest, or the first of several that disagree. */

@@ -33,6 +33,20 @@ function listPathsForMigration(
   );
 }
 
+/**
+ * Describes the devices, scripts and files that the target is known to lack. Paths on a shared or unavailable storage are
+ * omitted, because they come back with it.
+ */
+export function findPathsNotInstalledOnNode(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
+  return listPathsForMigration(guest, 'ha-manager', cluster)
+    .filter(({ kind, path }) => kind !== 'declared' && findNodeFile(target, path)?.known === true)
+    .filter(({ path }) => {
+      const row = findPathStorage(target.name, path, cluster);
+      return row === undefined || (!row.shared && row.available);
+    })
+    .flatMap((need) => checkPathOnNode(need, target, cluster) ?? []);
+}
+
 export interface UnavailableHostPath extends RequiredHostPath {
   readonly file: string;
   /** True if another node has the path, but in an unusable form, such as a script that is not executable. */

@@ -145,6 +145,19 @@ function getRequirementCache(requirements: HostRequirements, cluster: ClusterSta
   return cache;
 }
 
+/** Lists what the target's CPUs and mapped devices are known to lack for the guest. A VM is assumed to migrate live. */
+export function findHardwareObstacles(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
+  const requirements = getHostRequirements(guest, {});
+  const [from, to] = [cluster.nodes.find(({ name }) => name === guest.node), target].map(getHostFacts);
+  return [
+    ...(cluster.mappings?.known === true ? findMappingObstacles(guest, target.name, cluster) : []),
+    ...findCpuCountObstacles(requirements, target),
+    ...(from?.cpuModel.known === true && to?.cpuModel.known === true
+      ? [...findArchitectureObstacles(from, to), ...(requirements.isLive ? findCpuModelObstacles(requirements, from, to) : [])]
+      : []),
+  ];
+}
+
 /** Lists the reasons why the node cannot accept any guests right now. */
 export function findTargetNodeObstacles(node: NodeFacts, cluster: ClusterState, options: MigrationCheckOptions = {}): readonly string[] {
   if (!node.online) return ['it is offline'];
@@ -336,8 +349,8 @@ function findCpuCountObstacles({ processors, boundFrom = 0 }: HostRequirements, 
 
 function findPlatformObstacles(requirements: HostRequirements, from: HostFacts | undefined, to: HostFacts | undefined): readonly string[] {
   if (from === undefined || to === undefined) return [];
-  if (from.cpuModel.known && to.cpuModel.known && isArm(from) !== isArm(to))
-    return [`that node has a different CPU architecture (${to.cpuModel.value} instead of ${from.cpuModel.value})`];
+  const architecture = findArchitectureObstacles(from, to);
+  if (architecture.length > 0) return architecture;
   const { isLive, allowsOlderQemu } = requirements;
   return [
     ...(isLive ? findCpuModelObstacles(requirements, from, to) : []),
@@ -367,6 +380,12 @@ function findCpuModelObstacles({ cpuType }: HostRequirements, from: HostFacts, t
   const [sourceVendor, targetVendor] = [getCpuVendor(onSource), getCpuVendor(onTarget)];
   return sourceVendor !== undefined && targetVendor !== undefined && sourceVendor !== targetVendor
     ? [`a running VM cannot be migrated from ${sourceVendor} to ${targetVendor}`]
+    : [];
+}
+
+function findArchitectureObstacles(from: HostFacts, to: HostFacts): readonly string[] {
+  return from.cpuModel.known && to.cpuModel.known && isArm(from) !== isArm(to)
+    ? [`that node has a different CPU architecture (${to.cpuModel.value} instead of ${from.cpuModel.value})`]
     : [];
 }
 

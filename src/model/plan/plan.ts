@@ -121,6 +121,10 @@ export interface GuestEvacuation {
   readonly vmid: number;
   readonly title: string;
   readonly method: EvacuationMethod;
+  /** Present if proxroll has chosen between a migration and a shutdown. */
+  readonly policy?: 'migrate-or-shutdown';
+  /** Why that choice is a shutdown. */
+  readonly cannotMove?: string;
   /** True if the guest is restarted. Plans saved by proxroll 0.1.0 do not have this field. */
   readonly restarts?: true;
   readonly memoryBytes?: number;

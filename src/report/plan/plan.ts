@@ -21,7 +21,7 @@ import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { describePossibleRestart } from '../../model/plan/possible-restarts.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
 import { listFastRebootRejectionReasons, listCanarySteps, listPlannedCephRestarts, fastRebootLabels } from '../../model/plan/step.ts';
-import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, isShutdownMethod, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
 import { estimateRunDurationMs } from '../estimates/estimates.ts';
@@ -243,6 +243,7 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
   const moving = guests.filter((guest) => evacuationNeedsTargetNode(guest.method));
   const titles = (...methods: readonly EvacuationMethod[]) =>
     guests.filter((guest) => methods.includes(guest.method)).map((guest) => guest.title);
+  const stopped = guests.filter(({ method, cannotMove }) => isShutdownMethod(method) && cannotMove === undefined).map(({ title }) => title);
   const restarted = guests
     .filter(({ method, restarts }) => restarts === true || method === 'restart-migration' || method === 'restart-elsewhere')
     .map((guest) => guest.title);
@@ -250,10 +251,19 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
     ...(moving.length === 0 ? [] : [[`moves ${pluralize(moving.length, 'guest')}, ${formatGuestMemory(moving)}`, ...targets].join(', ')]),
     ...formatLabelledNames('moved with a short restart: ', restarted),
     ...formatLabelledNames('moved with their local disks: ', titles('disk-migration')),
-    ...formatLabelledNames(`stopped ${describeShutdownPeriod({ steps })}: `, titles('shutdown', 'ha-stop')),
+    ...formatLabelledNames(`stopped ${describeShutdownPeriod({ steps })}: `, stopped),
+    ...describeShutdownFallbacks(guests, describeShutdownPeriod({ steps })),
     ...formatLabelledNames('may go down with the node: ', titles('leave')),
     ...formatLabelledNames('prevents the reboot: ', titles('block')),
   ];
+}
+
+/** Gives one line to each reason why guests with the policy `migrate-or-shutdown` are shut down. */
+function describeShutdownFallbacks(guests: readonly GuestEvacuation[], period: string): readonly string[] {
+  return [...new Set(guests.flatMap(({ cannotMove }) => cannotMove ?? []))].map((why) => {
+    const titles = guests.filter(({ cannotMove }) => cannotMove === why).map(({ title }) => title);
+    return `stopped ${period}: ${titles.join(', ')} (cannot move: ${why})`;
+  });
 }
 
 function describeAdditionalDisruptions(nodePlan: NodePlan): readonly string[] {

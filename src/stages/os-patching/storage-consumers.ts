@@ -3,7 +3,7 @@ import type { Config } from '../../config/schema.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage, type MachineIdentity } from '../../gates/dependencies.ts';
 import { describeStorageRole } from '../../gates/storage-role.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { getGuestPolicy } from '../../model/guests/evacuation-method.ts';
+import { getEffectiveGuestPolicy } from '../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -23,7 +23,7 @@ export function findStorageConsumerObstacle(
 ): SkipReason | undefined {
   if (guests.length === 0) return undefined;
   const describe = (consumers: readonly GuestFacts[]): string => `this machine ${describeStorageRole(machine, consumers, cluster)}`;
-  const running = guests.filter((guest) => !mayShutDown(guest, config));
+  const running = guests.filter((guest) => !mayShutDown(guest, cluster, config));
   const move = canStopGuests ? [] : ['move its configuration entry from guests.patch to machines'];
   if (running.length > 0) {
     const remedy = [...move, ...suggestShutdown(running)].join(', and ');
@@ -47,8 +47,8 @@ export function findStorageConsumerObstacle(
 }
 
 /** That is allowed for a guest outside HA whose policy already permits a shutdown when its node reboots. */
-function mayShutDown(guest: GuestFacts, config: Config): boolean {
-  return guest.ha === undefined && /^(shutdown|restart)$/.test(getGuestPolicy(guest, config));
+function mayShutDown(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
+  return guest.ha === undefined && /^(shutdown|restart)$/.test(getEffectiveGuestPolicy(guest, cluster, config));
 }
 
 /** No policy lets proxroll stop an HA guest for a server. */

@@ -49,6 +49,7 @@ import { addBootFindings } from './node-health.ts';
 import type { LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
 import { KernelWaits, readWithLeadNodeReview } from './kernel-waits.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
+import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -138,7 +139,8 @@ async function readCluster(
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
   const sized = await addMissingDiskSizes(state, reachable, runtime.config, previous);
-  const observed = await addBootFindings(await addStatusOfIsolatedGuests(sized, runtime), runtime.config, reachable);
+  const decided = withShutdownFallbacks(await addStatusOfIsolatedGuests(sized, runtime), runtime.config);
+  const observed = await addBootFindings(decided, runtime.config, reachable);
   const live = withoutClearedFailures(await recordKernelEvidence(observed, runtime, previous !== undefined));
   const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   return addBackupServerTasksToGuests(await addStoredBackupsToClusterState(withFixes, runtime, previous), runtime);

@@ -16,6 +16,7 @@ import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { copyKnownDiskSizes } from './disk-sizes.ts';
 import { listNewHaMoves } from './ha-moves.ts';
+import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
 
 export interface ClusterWithGuests {
   readonly cluster: ClusterState;
@@ -59,7 +60,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
   const guests = withPeakMemoryUsage(sized, previous.guests).map((guest) =>
     copyKnownDiskSizes(copyKnownReplicas(guest, previous), previous),
   );
-  const cluster = {
+  const observed = {
     ...previous,
     nodes,
     guests: knownValue(guests),
@@ -67,6 +68,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
     ha: view.ha,
     ...getClusterSettings(view.cluster, context.runtime.config),
   };
+  const cluster = withShutdownFallbacks(observed, context.runtime.config, context.state().plan);
   for (const move of listNewHaMoves(context.state(), cluster)) await context.record(move);
   const ageS = measureAge(readTimeline(context), previous.takenAtMs).ms / 1000;
   const isNew = ({ status, uptimeS }: NodeResource) => (uptimeS === undefined ? status === 'unknown' : uptimeS < ageS);

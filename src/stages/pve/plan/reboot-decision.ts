@@ -2,7 +2,7 @@
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
-import { getGuestPolicy, getGuestPolicySelector } from '../../../model/guests/evacuation-method.ts';
+import { getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../model/guests/evacuation-method.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listCurrentRebootReasons, predictRebootReasons, listRebootReasonsAfterUpgrade } from './reboot-reasons.ts';
@@ -72,7 +72,9 @@ export function listPlannedRebootReasons(name: string, facts: HostFacts, set: Pa
 export function findRebootBlocker(name: string, cluster: ClusterState, config: Config): string | undefined {
   if (isNodeNeverRebooted(config, name)) return describeRebootNever(name, config);
   if (cluster.membership.kind === 'cluster') return undefined;
-  const staying = listActiveGuests(cluster, name).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
+  const staying = listActiveGuests(cluster, name).filter(
+    (guest) => !['shutdown', 'leave'].includes(getEffectiveGuestPolicy(guest, cluster, config)),
+  );
   if (staying.length === 0) return undefined;
   const settings = new Set(staying.map((guest) => `guests.policy.${getGuestPolicySelector(guest, config)}: shutdown`));
   return `${staying.map(formatGuestTitle).join(', ')} cannot move to another node and may not be shut down (to allow that, set ${formatList([...settings])})`;

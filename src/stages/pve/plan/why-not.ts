@@ -95,10 +95,11 @@ function explainWhyGuestStays(
     ];
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
-  if (!evacuationNeedsTargetNode(method))
-    return [
-      { subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, remedy: suggestMigrationPolicy(guest, cluster, config) },
-    ];
+  if (!evacuationNeedsTargetNode(method)) {
+    const cannotMove = cluster.shutdownFallbacks?.[guest.vmid];
+    const why = `its policy is ${getGuestPolicy(guest, config)}${cannotMove === undefined ? '' : `, and it cannot move: ${cannotMove}`}`;
+    return [{ subject: title, why, remedy: suggestMigrationPolicy(guest, cluster, config) }];
+  }
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
   return cluster.nodes
     .filter((node) => node.name !== guest.node)

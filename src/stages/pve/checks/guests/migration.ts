@@ -1,27 +1,16 @@
 /** Checks that the guests that must be migrated have a target node and can run there. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import { findReplicaObstacles } from '../../../../model/guests/disks.ts';
-import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { listHaDiskCopyObstacles, predictHaDiskCopies } from '../../placement/ha-disk-copies.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../../placement/targets.ts';
-import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { checkForbiddenHaTargets } from './ha-targets.ts';
 import { listGuestsToMigrate, getGuestPlacementForDrain } from './placement.ts';
-import { suggestGuestPolicyFixes } from './policy-fixes.ts';
-import {
-  getSeverityOfDrainProblem,
-  type PreflightCheck,
-  type PreflightContext,
-  type FindingWithoutCheckName,
-  type PreflightCheckFindings,
-} from '../check-context.ts';
+import { type PreflightCheck, type PreflightContext, type FindingWithoutCheckName, type PreflightCheckFindings } from '../check-context.ts';
 import { findMissingOptionalPaths, findMissingPathsNeededToStartGuest } from '../../../../model/guests/host-paths.ts';
 import { getPveRelease } from '../../../../model/cluster/pve-release.ts';
 import { checkHaTargetReleases, checkReturnFromNewerRelease } from './mixed-releases.ts';
 import { keepsGuestsInPlace } from './held-reboots.ts';
 import { describeUnmovableGuests } from './unmovable/findings.ts';
-import { suggestFixesForUnmovableGuests } from './unmovable/fixes.ts';
+import { checkHaDiskCopies } from './ha-disk-copies.ts';
 
 /** Checks that nothing ties a guest to its node and that at least one other node can run it. */
 export const checkGuestsCanMigrate: PreflightCheck = (context) => {
@@ -50,55 +39,6 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
     }),
   ];
 };
-
-/**
- * Reports HA guests whose local disks would be copied to another node although their policy does not allow that. The HA manager copies
- * disks without asking, and it ignores replicas when it picks a target node. Replication therefore avoids the copy only if every possible
- * target has a recent replica.
- */
-function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: PreflightContext): readonly FindingWithoutCheckName[] {
-  const { cluster, config } = context;
-  return guests.flatMap((guest): PreflightCheckFindings => {
-    if (chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') return [];
-    const { disks: copied, targetsWithoutReplica: lacking } = predictHaDiskCopies(guest, cluster, config.limits);
-    const copyProblems = listHaDiskCopyObstacles(copied, getGuestPolicy(guest, config), guest, cluster, config.limits);
-    if (copyProblems.length === 0) return [];
-    const title = formatGuestTitle(guest);
-    const targets = lacking.map(({ target }) => target);
-    const disksText = copied.map(({ key, storage }) => `${key} on ${storage ?? ''}`).join(', ');
-    const replicate = `keep a recent replica of the guest on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`;
-    const tested =
-      lacking.length > 0
-        ? [...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: replicate }]
-        : suggestFixesForUnmovableGuests([guest], context);
-    const fixes = tested.length > 0 ? tested : [{ how: 'move the disks to shared storage' }];
-    return {
-      severity: getSeverityOfDrainProblem(node, context),
-      subject: title,
-      headline:
-        lacking.length > 0
-          ? `the HA manager may send ${title} from ${node} to ${targets.join(' or ')}, where it has no recent replica`
-          : `the HA manager would copy the local disks of ${title} off ${node}`,
-      evidence: [
-        ...(lacking.length > 0 ? lacking.map(({ target, why }) => `${target}: ${why.join('; ')}`) : [disksText]),
-        ...copyProblems,
-      ].join('; '),
-      advice: formatSuggestedFixes(fixes),
-      fixes,
-    };
-  });
-}
-
-/**
- * Suggests an HA rule that prefers the nodes with a recent replica of the guest. This works because the HA manager picks the node with the
- * highest priority.
- */
-function suggestHaPreference(guest: GuestFacts, { cluster, config }: PreflightContext): string {
-  const fresh = cluster.nodes
-    .map(({ name }) => name)
-    .filter((name) => name !== guest.node && findReplicaObstacles(guest, name, cluster, config.limits).length === 0);
-  return fresh.length === 0 ? '' : `, or add an HA rule or group that prefers ${formatList(fresh)}`;
-}
 
 /** Reports VMs that can only migrate to nodes with an older QEMU, which may reject a VM that was started with a newer version. */
 function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): PreflightCheckFindings {

@@ -4,12 +4,20 @@ import { isSetInConfigFile, formatConfigKeyWithLocation } from '../../../../conf
 import { formatList } from '../../../../model/text/format.ts';
 import type { SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { getGuestPolicy, getGuestPolicySelector, type GuestPolicy } from '../../../../model/guests/evacuation-method.ts';
+import {
+  fallbackPolicyLine,
+  getGuestPolicy,
+  getGuestPolicySelector,
+  type GuestPolicy,
+} from '../../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../../placement/policy-feasibility.ts';
 import type { PreflightContext } from '../check-context.ts';
+import { withShutdownFallbacks } from '../../../../gates/shutdown-fallback.ts';
 
-const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one: string, several: string]>> = {
+type SuggestedPolicy = Exclude<GuestPolicy, 'block' | 'migrate-or-shutdown'>;
+
+const policyAdvice: Readonly<Record<SuggestedPolicy, readonly [one: string, several: string]>> = {
   shutdown: ['let proxroll shut it down while its node reboots', 'let proxroll shut them down while their node reboots'],
   'migrate-with-disks': ['migrate it with its local disks, which takes longer', 'migrate them with their local disks, which takes longer'],
   restart: ['let proxroll shut it down and restart it on another node', 'let proxroll shut them down and restart them on another node'],
@@ -22,7 +30,7 @@ const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one
  * policy.
  */
 export function suggestGuestPolicyFixes(
-  policies: readonly Exclude<GuestPolicy, 'block'>[],
+  policies: readonly SuggestedPolicy[],
   guests: readonly GuestFacts[],
   { cluster, config }: Pick<PreflightContext, 'cluster' | 'config'>,
 ): readonly SuggestedFix[] {
@@ -33,13 +41,33 @@ export function suggestGuestPolicyFixes(
 
 /** Describes a policy that the caller has found to work for these guests. */
 export function describeGuestPolicyFix(
-  policy: Exclude<GuestPolicy, 'block'>,
+  policy: SuggestedPolicy,
   guests: readonly GuestFacts[],
   { cluster, config }: Pick<PreflightContext, 'cluster' | 'config'>,
 ): SuggestedFix {
+  if (policy === 'shutdown' && areShutDownByFallback(guests, cluster, config)) return describeFallbackFix(guests, cluster);
   const keys = shouldChangeDefault(guests, cluster, config) ? ['all'] : undefined;
   const fix = buildGuestPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
   return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
+}
+
+/** Returns whether `all: migrate-or-shutdown` can be added to the configuration, and would shut all these guests down. */
+function areShutDownByFallback(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+  if (cluster.membership.kind === 'lone' || !followUnsetDefault(guests, config)) return false;
+  const policy = { ...config.guests.policy, all: 'migrate-or-shutdown' } as const;
+  const { shutdownFallbacks = {} } = withShutdownFallbacks(cluster, { ...config, guests: { policy } });
+  return guests.every(({ vmid }) => vmid in shutdownFallbacks);
+}
+
+function describeFallbackFix(guests: readonly GuestFacts[], { membership }: ClusterState): SuggestedFix {
+  const scope = membership.kind === 'lone' ? '' : ', like any guest that cannot move';
+  const how = `${policyAdvice.shutdown[guests.length === 1 ? 0 : 1]}${scope}`;
+  return { how, lines: [fallbackPolicyLine], shutsDown: true };
+}
+
+function followUnsetDefault(guests: readonly GuestFacts[], config: Config): boolean {
+  if (isSetInConfigFile(config, ['guests', 'policy', 'all']) || Object.hasOwn(config.guests.policy, 'all')) return false;
+  return guests.every((guest) => getGuestPolicySelector(guest, config) === 'all');
 }
 
 /** Suggests the policy under which a guest that must keep running would migrate. The list is empty if it cannot. */
@@ -85,8 +113,7 @@ function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
  * later.
  */
 function shouldChangeDefault(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
-  if (guests.length === 1 || !cluster.guests.known || isSetInConfigFile(config, ['guests', 'policy', 'all'])) return false;
-  if (guests.some((guest) => getGuestPolicySelector(guest, config) !== 'all')) return false;
+  if (guests.length === 1 || !cluster.guests.known || !followUnsetDefault(guests, config)) return false;
   return cluster.guests.value.every(
     (guest) =>
       !mayGuestBeRunning(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config),

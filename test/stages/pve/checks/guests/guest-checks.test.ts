@@ -171,7 +171,7 @@ testCheck('guest-moves', [
   [
     'a guest with a device of its node stops the run',
     where(guest(101, pinned)),
-    ['blocker', /vm 101 cannot be migrated off pve1/, /hostpci0/, /guests\.policy\.101: shutdown/],
+    ['blocker', /vm 101 cannot be migrated off pve1/, /hostpci0/, /guests\.policy\.all: migrate-or-shutdown/],
   ],
   [
     'a guest that may be stopped and started does not',
@@ -299,7 +299,7 @@ testCheck('guest-moves', [
       'blocker',
       /vm 101 cannot be migrated off pve1/,
       /unused0 is on local storage/,
-      /policy\.101: shutdown\), or move the detached disk unused0 to shared storage$/,
+      /policy\.all: migrate-or-shutdown\), or move the detached disk unused0 to shared storage$/,
     ],
   ],
   ['a guest with local disks that may be stopped and started does not', policy(where(guest(101, localDisk)), 'shutdown'), 'nothing'],
@@ -377,13 +377,12 @@ const oneLine = (asked: CheckInput): readonly [what: string, lines: readonly str
 
 test('guest-moves: groups guests with local disks in one finding, with one config line to shut them all down', () => {
   const what = '3 guests have local disks and cannot move: vm 101, vm 102, vm 103';
-  assert.deepEqual(oneLine(where(...spread)), [[what, ['guests.policy.all: shutdown']]]);
+  assert.deepEqual(oneLine(where(...spread)), [[what, ['guests.policy.all: migrate-or-shutdown']]]);
 });
 
 test('guest-moves: suggests shutting down only the guests that cannot migrate', () => {
   const what = '3 guests have local disks and cannot move: vm 101, vm 102, vm 103';
-  const lines = [101, 102, 103].map((vmid) => `guests.policy.${vmid}: shutdown`);
-  assert.deepEqual(oneLine(where(...spread, guest(104))), [[what, lines]]);
+  assert.deepEqual(oneLine(where(...spread, guest(104))), [[what, ['guests.policy.all: migrate-or-shutdown']]]);
 });
 
 test('guest-moves: points to the line of an existing key, because a duplicate would be refused', () => {

@@ -47,7 +47,7 @@ testCheck('guest-moves', [
   [
     'no container is told to use a resource mapping',
     only(stick.path, stick.path, missing, ct(stick)),
-    ['blocker', /policy\.200: shutdown\), or give the other nodes a device like \/dev\/ttyUSB0 \(lxc\.mount\.entry\)$/],
+    ['blocker', /policy\.all: migrate-or-shutdown\), or give the other nodes a device like \/dev\/ttyUSB0 \(lxc\.mount\.entry\)$/],
   ],
   [
     'a container that would start without a stick is worth a remark',

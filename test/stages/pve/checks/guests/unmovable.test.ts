@@ -14,7 +14,9 @@ const bindMount = (key: string, path: string): GuestVolume => ({ key, volume: pa
 const vm = (vmid: number, configFacts: Partial<GuestConfig>, node = 'pve1'): GuestFacts => guest(vmid, { node, configFacts });
 const container = (...volumes: readonly GuestVolume[]): GuestFacts => guest(101, { kind: 'lxc', configFacts: { volumes } });
 
-const shutdown = 'let proxroll shut it down while its node reboots | guests.policy.101: shutdown';
+const shutdown =
+  'let proxroll shut it down while its node reboots, like any guest that cannot move | guests.policy.all: migrate-or-shutdown';
+const ownShutdown = 'let proxroll shut it down while its node reboots | guests.policy.101: shutdown';
 const withDisks = 'migrate it with its local disks, which takes longer | guests.policy.101: migrate-with-disks';
 
 function check(guests: readonly GuestFacts[], more: Omit<CheckInput, 'cluster'> = {}) {
@@ -85,9 +87,9 @@ test('does not present shared=1 as enough for a container whose root disk is loc
 test('suggests deleting snapshots last, and only if the guest can then move', () => {
   const more = { config: config({ guests: { policy: { all: 'migrate-with-disks' } } }) };
   const facts = { volumes: [localDisk], snapshots: ['before'] };
-  assert.deepEqual(listFixes([vm(101, facts)], more), [shutdown, 'delete the snapshots']);
+  assert.deepEqual(listFixes([vm(101, facts)], more), [ownShutdown, 'delete the snapshots']);
   assert.doesNotMatch(listFixes([vm(101, { ...facts, pinnedBy: ['serial0'] })], more).join(), /snapshots/);
-  assert.deepEqual(listFixes([{ ...vm(101, facts), memoryBytes: knownValue(900 * gib) }], more), [shutdown]);
+  assert.deepEqual(listFixes([{ ...vm(101, facts), memoryBytes: knownValue(900 * gib) }], more), [ownShutdown]);
 });
 
 test('deletes the snapshots of one guest before it moves the disks of a group', () => {

@@ -1,7 +1,7 @@
-/** Reports the guests that no other node can take, with all their obstacles. Guests with the same main obstacle share one finding. */
+/** Reports the guests that no other node can take, with all their obstacles. Guests with the same obstacle or remedy share one finding. */
 import type { ClusterState } from '../../../../../model/cluster/cluster-state.ts';
 import { isEfiDisk, isFullyReplicated, listLocalDisks } from '../../../../../model/guests/disks.ts';
-import { chooseEvacuationMethod, getGuestPolicy } from '../../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, fallbackPolicyLine, getGuestPolicy } from '../../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../../model/guests/guest.ts';
 import { findGuestPathsMissingOnOtherNodes, findNodeLocalMounts } from '../../../../../model/guests/host-paths.ts';
 import { findMigrationObstacles, findReasonsGuestCannotMove } from '../../../../../model/guests/migration-obstacles.ts';
@@ -21,42 +21,78 @@ type SharedCause =
   | 'have a local ISO image'
   | 'are on a newer release than the other nodes';
 
+interface GuestGroup {
+  readonly cause: SharedCause | undefined;
+  readonly members: [UnplaceableGuest, ...UnplaceableGuest[]];
+}
+
 export function describeUnmovableGuests(
   unplaceable: readonly UnplaceableGuest[],
   context: PreflightContext,
 ): readonly FindingWithoutCheckName[] {
-  const groups = new Map<
-    string,
-    { readonly cause: SharedCause | undefined; readonly members: [UnplaceableGuest, ...UnplaceableGuest[]] }
-  >();
+  const groups = new Map<string, GuestGroup>();
   for (const entry of unplaceable) {
     const cause = findSharedCause(entry.guest, context);
-    const key = cause === undefined ? `${entry.guest.vmid}` : `${getSeverityOfDrainProblem(entry.guest.node, context)} ${cause}`;
+    const key = `${getSeverityOfDrainProblem(entry.guest.node, context)} ${cause ?? describeEvidence(entry, context)}`;
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { cause, members: [entry] });
     else group.members.push(entry);
   }
-  return [...groups.values()].map(({ cause, members }) => {
-    const [first] = members;
-    const { node } = first.guest;
-    const guests = members.map(({ guest }) => guest);
-    const titles = guests.map(formatGuestTitle);
-    const common = { severity: getSeverityOfDrainProblem(node, context), ...buildAdvice(guests, context) };
-    if (titles.length === 1) {
-      const subject = formatGuestTitle(first.guest);
-      return { ...common, subject, headline: `${subject} cannot be migrated off ${node}`, evidence: describeEvidence(first, context) };
-    }
-    return {
-      ...common,
-      subject: guests.every((guest) => guest.node === node) ? node : 'cluster',
-      headline: `${titles.length} guests ${cause ?? ''} and cannot move: ${titles.join(', ')}`,
-      evidence:
-        cause === 'have local disks'
-          ? describeLocalDisks(guests, context)
-          : members.map((entry) => `${formatGuestTitle(entry.guest)}: ${describeEvidence(entry, context)}`).join('; '),
-      guests: titles,
-    };
+  const described = [...groups.values()].map((group) => ({ group, finding: describeGroup(group, context) }));
+  const needingFallback = described.filter(({ finding }) => finding.fixes?.[0]?.lines?.includes(fallbackPolicyLine) === true);
+  return described.flatMap((entry) => {
+    const alike = needingFallback.filter(({ finding }) => finding.severity === entry.finding.severity);
+    if (alike.length < 2 || !alike.includes(entry)) return entry.finding;
+    const merged = alike.map(({ group }) => group);
+    return entry === alike[0] ? { severity: entry.finding.severity, ...describeMergedGroups(merged, context) } : [];
   });
+}
+
+function describeGroup({ cause, members }: GuestGroup, context: PreflightContext): FindingWithoutCheckName {
+  const [first] = members;
+  const { node } = first.guest;
+  const guests = members.map(({ guest }) => guest);
+  const titles = guests.map(formatGuestTitle);
+  const common = { severity: getSeverityOfDrainProblem(node, context), ...buildAdvice(guests, context) };
+  if (titles.length === 1) {
+    const subject = formatGuestTitle(first.guest);
+    return { ...common, subject, headline: `${subject} cannot be migrated off ${node}`, evidence: describeEvidence(first, context) };
+  }
+  return {
+    ...common,
+    subject: getCommonNode(guests) ?? 'cluster',
+    headline: `${titles.length} guests ${cause === undefined ? '' : `${cause} and `}cannot move: ${titles.join(', ')}`,
+    evidence: describeSharedEvidence({ cause, members }, context),
+    guests: titles,
+  };
+}
+
+function describeSharedEvidence({ cause, members }: GuestGroup, context: PreflightContext): string {
+  if (cause === undefined) return describeEvidence(members[0], context);
+  const guests = members.map(({ guest }) => guest);
+  if (cause === 'have local disks') return describeLocalDisks(guests, context);
+  return members.map((entry) => `${formatGuestTitle(entry.guest)}: ${describeEvidence(entry, context)}`).join('; ');
+}
+
+/** These groups have different obstacles, but the same line of configuration is the best fix for each, so they are one problem. */
+function describeMergedGroups(groups: readonly GuestGroup[], context: PreflightContext): Omit<FindingWithoutCheckName, 'severity'> {
+  const guests = groups.flatMap(({ members }) => members.map(({ guest }) => guest)).sort((a, b) => a.vmid - b.vmid);
+  const titles = guests.map(formatGuestTitle);
+  const describeCause = ({ cause, members }: GuestGroup): string => {
+    const vmids = formatList(members.map(({ guest }) => `${guest.vmid}`));
+    return cause === undefined || members.length === 1 ? `${vmids}: ${describeEvidence(members[0], context)}` : `${vmids} ${cause}`;
+  };
+  return {
+    subject: getCommonNode(guests) ?? 'cluster',
+    headline: `${titles.length} guests are tied to their nodes and cannot move: ${titles.join(', ')}`,
+    evidence: groups.map(describeCause).join('; '),
+    guests: titles,
+    ...buildAdvice(guests, context),
+  };
+}
+
+function getCommonNode([first, ...others]: readonly GuestFacts[]): string | undefined {
+  return others.every(({ node }) => node === first?.node) ? first?.node : undefined;
 }
 
 function buildAdvice(guests: readonly GuestFacts[], context: PreflightContext): Pick<FindingWithoutCheckName, 'advice' | 'fixes'> {
