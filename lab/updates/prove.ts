@@ -78,13 +78,13 @@ async function verifyInstalled(cluster: LabCluster): Promise<readonly Verdict[]>
   const { phase } = await runServiceToEnd(cluster);
   const summary = await read(cluster, 'proxroll status');
   return [
-    createVerdict('upgrade: security installs the kernel, and says what it fixed and skipped', [
+    createVerdict("upgrade: security installs all of Proxmox's packages, and says what it fixed", [
       ...findMissing(phase, /^finished$/),
       ...findMissing(
         summary,
         new RegExp(`1 CVE fixed on pve1: ${cveIds.tool} 2 CVEs still wait for a restart of pve1: ${cveIds.daemon}, ${cveIds.kernel}`),
       ),
-      ...findMissing(summary, /1 update skipped by upgrade: security; .* lab-malformed could not be read/),
+      ...findMissing(await read(cluster, 'dpkg-query -W lab-malformed'), /lab-malformed\s+1\.0-2/),
     ]),
     createVerdict(
       'without a restart, only the fix that no process uses is running',

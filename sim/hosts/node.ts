@@ -273,7 +273,9 @@ export function createPlainHost(
   }: OsSpec,
   latencies: SimLatencies,
 ): SimNode {
-  const machine = new SimNode(name, 0, { zfs: 'absent', ...spec }, latencies);
+  // A package without an origin would come from Proxmox, as on a node.
+  const pending = (spec.pending ?? []).map((item) => (item.name.startsWith('proxmox-') ? item : { origin: 'Debian:stable', ...item }));
+  const machine = new SimNode(name, 0, { zfs: 'absent', ...spec, pending }, latencies);
   machine.isPlain = true;
   machine.system = system;
   machine.containers = containers;

@@ -68,7 +68,7 @@ export function checkOnlySecurityUpdatesInstalled(history: RunHistory): string |
     const update = pending.find((spec) => spec.name === name && spec.to === to);
     if (update === undefined || readNodeSettings(node, history, facts[index]?.atMs).upgrade !== 'security') return undefined;
     const mayBeSelected =
-      /security/i.test(update.origin ?? '') ||
+      /security|proxmox/i.test(update.origin ?? 'Proxmox') ||
       name.includes('kernel') ||
       pending.some((spec) => spec.changelog !== undefined || spec.needs?.includes(name) === true || spec.breaks !== undefined);
     return mayBeSelected ? undefined : `${name} was upgraded on ${node} although that node gets only security updates`;

@@ -72,7 +72,9 @@ test('says in the inventory that the next run skips a node whose packages need a
 });
 
 test('names the key of the node if it leaves out every update', async () => {
-  const { show } = await createProgram('nodes.pve2.upgrade: security', { pve2: { pending: [{ name: 'tzdata', from: '1', to: '2' }] } });
+  const { show } = await createProgram('nodes.pve2.upgrade: security', {
+    pve2: { pending: [{ name: 'tzdata', from: '1', to: '2', origin: 'Debian:13.2/stable' }] },
+  });
   assert.match(await show('why-not pve2'), /set nodes\.pve2\.upgrade: full/);
 });
 

@@ -62,6 +62,7 @@ function buildSkippedPackageSpecs({ skipped }: PackageSet): readonly PackageSpec
     name: names[index] ?? `skipped-update-${index + 1}`,
     from: '1',
     to: '2',
+    origin: 'Debian:stable',
     ...(index < (skipped?.unread?.count ?? 0) ? { changelog: 'unreachable' as const } : {}),
   }));
 }

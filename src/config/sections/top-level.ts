@@ -117,13 +117,13 @@ export const keysSchema = z.strictObject({
   upgrade: enumKey(
     ['full', 'security', 'none'],
     'full',
-    'What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from a security repository or whose changelog names a CVE, with their dependencies and the packages in `upgrade_also`. Plans and reports say what was skipped. `none`: nothing, to reboot only.',
+    'What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from a security repository or from Proxmox, or whose changelog names a CVE, with their dependencies and the packages in `upgrade_also`. Plans and reports say what was skipped. `none`: nothing, to reboot only.',
   ),
   upgrade_also: z
     .array(packagePatternSchema)
     .default([])
     .describe(
-      'Packages that `upgrade: security` installs from any repository, such as `pve-*`: Proxmox has no separate security repository, and apart from the kernel its changelogs rarely name CVEs.',
+      'Packages that `upgrade: security` installs from any repository, such as `docker-*`. Use it for a vendor that has no separate security repository and names no CVEs in its changelogs.',
     ),
   reboot: enumKey(
     rebootModes,

@@ -144,8 +144,15 @@ export function isPackageSubset(current: PackageSet, planned: PackageSet): boole
   return listPackageSpecs(current).every((word) => plannedSpecs.has(word));
 }
 
+/** apt shows each repository of a version as `LABEL:SUITE`, and the labels of all of Proxmox's repositories begin with its name. */
+function comesFromProxmox({ origin }: PackageChange): boolean {
+  return /(^|, )Proxmox/.test(origin);
+}
+
 /**
- * Selects what `upgrade: security` installs: the security updates and the additionally configured packages. apt adds any new dependencies.
+ * Selects what `upgrade: security` installs: the security updates, Proxmox's packages and the additionally configured ones. apt adds any
+ * new dependencies. Proxmox has no security repository and rarely names a CVE, so any of its updates may be a security fix. They are not
+ * reported as security updates, because most are none.
  *
  * @param also - Package names or patterns with `*`.
  * @returns A sorted list of `name=version`.
@@ -153,7 +160,11 @@ export function isPackageSubset(current: PackageSet, planned: PackageSet): boole
 export function selectSecurityUpdates(pending: PackageSet, also: readonly string[]): readonly string[] {
   const patterns = also.map(packageGlobToRegExp);
   return pending.changes
-    .filter((change) => change.from !== undefined && (isSecurityUpdate(change) || patterns.some((pattern) => pattern.test(change.name))))
+    .filter(
+      (change) =>
+        change.from !== undefined &&
+        (isSecurityUpdate(change) || comesFromProxmox(change) || patterns.some((pattern) => pattern.test(change.name))),
+    )
     .map(({ name, to }) => `${name}=${to}`)
     .sort();
 }

@@ -142,12 +142,14 @@ test('keeps the last known updates of a node that stops answering, and exports n
 });
 
 test('lists the updates that upgrade: security leaves out', async () => {
-  const program = await createCluster(`upgrade: security\n${enrollWeb}`, { pve2: { pending: [manager] } });
+  const program = await createCluster(`upgrade: security\n${enrollWeb}`, {
+    pve2: { pending: [manager, { name: 'less', from: '668-1', to: '668-2', origin: 'Debian:13.2/stable' }] },
+  });
   publishPackages(getWebGuest(program), [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' }]);
   await program.calls(['updates', '--refresh']);
   assert.match(
     await readOutput(program, 'updates', 'pve2'),
-    /not selected pve-manager .* pve-manager 9\.0\.10 9\.1\.2 not stated 2026-03-01/,
+    /not selected less (?!pve-manager).* pve-manager 9\.0\.10 9\.1\.2 not stated 2026-03-01/,
   );
   assert.match(await readOutput(program, 'updates', '110'), /^ct 110 \(web\): updates .* nano 8\.4-1 8\.4-2 no 2026-03-01/);
 });

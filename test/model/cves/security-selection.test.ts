@@ -2,12 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatSkippedUpdates, markChangesNamingCves, recordSkippedUpdates } from '../../../src/model/cves/security-selection.ts';
 import type { SourceUpdateCves } from '../../../src/model/cves/source-updates.ts';
-import { selectSecurityUpdates, type PackageChange, type PackageSet } from '../../../src/model/packages/package-set.ts';
+import {
+  countSecurityUpdates,
+  selectSecurityUpdates,
+  type PackageChange,
+  type PackageSet,
+} from '../../../src/model/packages/package-set.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 
 const upgraded = (name: string): PackageChange => ({ name, from: '1', to: '2', origin: 'Proxmox:stable' });
 const image: PackageChange = { name: 'proxmox-kernel-6.17.2-1-pve-signed', to: '2', origin: 'Proxmox:stable' };
 const [series, defaultKernel, qemu] = [upgraded('proxmox-kernel-6.17'), upgraded('proxmox-default-kernel'), upgraded('pve-qemu-kvm')];
+const bash: PackageChange = { ...upgraded('bash'), origin: 'Debian:13.1/stable' };
 const setOf = (...changes: PackageChange[]): PackageSet => ({ changes, removals: [], keptBack: [] });
 const [named, none, unread] = [knownValue(['CVE-2026-1000']), knownValue([]), unknownValue('the download failed')];
 
@@ -18,16 +24,16 @@ function update(cves: SourceUpdateCves['cves'], ...packages: PackageChange[]): S
 const select = (set: PackageSet, ...updates: SourceUpdateCves[]) => selectSecurityUpdates(markChangesNamingCves(set, updates), []);
 
 test('selects only the packages whose changelog is known to name a CVE', () => {
-  assert.deepEqual(select(setOf(qemu), update(none, qemu)), []);
-  assert.deepEqual(select(setOf(qemu), update(unread, qemu)), []);
-  assert.deepEqual(select(setOf(qemu), update(named, qemu)), ['pve-qemu-kvm=2']);
+  assert.deepEqual(select(setOf(bash), update(none, bash)), []);
+  assert.deepEqual(select(setOf(bash), update(unread, bash)), []);
+  assert.deepEqual(select(setOf(bash), update(named, bash)), ['bash=2']);
 });
 
 test('ignores what a changelog said about another version', () =>
-  assert.deepEqual(select(setOf(qemu), update(named, { ...qemu, from: '0' })), []));
+  assert.deepEqual(select(setOf(bash), update(named, { ...bash, from: '0' })), []));
 
 test('selects every Proxmox kernel with its headers, whatever its changelog says', () => {
-  const set = setOf(image, series, upgraded('proxmox-headers-6.17'), defaultKernel, upgraded('proxmox-kernel-helper'), qemu);
+  const set = setOf(image, series, upgraded('proxmox-headers-6.17'), defaultKernel, bash);
   for (const cves of [named, none, unread])
     assert.deepEqual(select(set, update(cves, image, series)), [
       'proxmox-default-kernel=2',
@@ -35,6 +41,17 @@ test('selects every Proxmox kernel with its headers, whatever its changelog says
       'proxmox-kernel-6.17=2',
     ]);
 });
+
+for (const origin of [
+  'Proxmox Debian Repository:stable',
+  'Proxmox VE Enterprise Debian Repository:stable',
+  'Debian:13.1/stable, Proxmox Debian Repository:stable',
+])
+  test(`selects an update from ${origin} without counting it as a security update`, () => {
+    const set = setOf({ ...qemu, origin }, bash);
+    assert.deepEqual(select(set, update(none, qemu)), ['pve-qemu-kvm=2']);
+    assert.equal(countSecurityUpdates(set), 0);
+  });
 
 function describeSkipped(selected: PackageSet, available: PackageSet, ...updates: SourceUpdateCves[]): string | undefined {
   const { skipped } = recordSkippedUpdates(selected, available, updates);
