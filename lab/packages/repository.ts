@@ -60,6 +60,12 @@ export class LabAptRepository {
     return archives;
   }
 
+  /** Builds packages and offers them in the Debian source. A release must have been published before. */
+  async addToDebian(packages: readonly DebianPackage[]): Promise<void> {
+    for (const spec of packages) await buildDebArchive(spec, join(this.folder, 'debian', this.#pool), join(this.folder, 'build'));
+    await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
+  }
+
   /** Adds existing .deb files and rewrites the index. */
   async take(...archives: readonly string[]): Promise<void> {
     for (const archive of archives) await cp(archive, join(this.folder, 'debian/pve', this.#pool, basename(archive)));

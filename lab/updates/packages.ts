@@ -37,6 +37,12 @@ export async function listApplicationPackages(version: '1.0-1' | '1.0-2'): Promi
   ];
 }
 
+/** Returns a package for Proxmox's repository whose changelog names no CVE. */
+export function buildProxmoxPackage(version: '1.0-1' | '1.0-2'): DebianPackage {
+  const entries = ['1.0-2', '1.0-1'].filter((entry) => entry <= version).map((entry): Entry => ['pve-lab', entry, 'Check permissions.']);
+  return { name: 'pve-lab', version, files: [buildChangelogFile('pve-lab', formatChangelog(...entries))] };
+}
+
 /** Returns the new kernel and its metapackage. As in Proxmox's repository, the signed kernel has a source name and version of its own. */
 export function listKernelPackages(suite: Suite): readonly DebianPackage[] {
   const [installed = '', fixed = ''] = (['v1', 'v2'] as const).map((release) => getKernelRelease(suite, release).replace('-pve', ''));

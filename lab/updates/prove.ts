@@ -16,7 +16,7 @@ import { installFakePvedaemon } from '../page/fake-pvedaemon.ts';
 import { createPageVisitor } from '../page/visitor.ts';
 import { formatVerdicts, printHeading, printSection } from '../verification/report.ts';
 import { createVerdict, type Verdict } from '../verification/verdict.ts';
-import { cveIds, daemonPath, listApplicationPackages, listKernelPackages } from './packages.ts';
+import { buildProxmoxPackage, cveIds, daemonPath, listApplicationPackages, listKernelPackages } from './packages.ts';
 
 export async function proveUpdates(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`updates, ${suite}`);
@@ -24,11 +24,13 @@ export async function proveUpdates(labRun: LabRun, { deb, suite }: LabRequest): 
   await cluster.start();
   await attachSimulatedCluster(cluster, {});
   await installProxroll(cluster, { deb });
-  await cluster.repository.add(await listApplicationPackages('1.0-1'));
-  const install = `apt-get -q update && apt-get -q -y install lab-daemon lab-tool lab-malformed && systemd-run ${daemonPath} infinity`;
+  await cluster.repository.add([buildProxmoxPackage('1.0-1')]);
+  await cluster.repository.addToDebian(await listApplicationPackages('1.0-1'));
+  const install = `apt-get -q update && apt-get -q -y install lab-daemon lab-tool lab-malformed pve-lab && systemd-run ${daemonPath} infinity`;
   await Promise.all(cluster.nodes.map(({ address }) => cluster.ssh.run(address, install)));
   // The nodes' package lists are not refreshed here, because the service must do that.
-  await cluster.repository.add([...(await listApplicationPackages('1.0-2')), ...listKernelPackages(suite)]);
+  await cluster.repository.add([buildProxmoxPackage('1.0-2'), ...listKernelPackages(suite)]);
+  await cluster.repository.addToDebian(await listApplicationPackages('1.0-2'));
   const { root } = cluster.node('pve1').host;
   const configure = (reboot: string) =>
     writeFile(join(root, 'etc/proxroll/config.yaml'), `upgrade: security\nexcluded_nodes: [pve3]\nreboot: ${reboot}\n`);
@@ -78,13 +80,14 @@ async function verifyInstalled(cluster: LabCluster): Promise<readonly Verdict[]>
   const { phase } = await runServiceToEnd(cluster);
   const summary = await read(cluster, 'proxroll status');
   return [
-    createVerdict("upgrade: security installs all of Proxmox's packages, and says what it fixed", [
+    createVerdict("upgrade: security installs the fixes and Proxmox's packages, and says what it fixed and skipped", [
       ...findMissing(phase, /^finished$/),
       ...findMissing(
         summary,
         new RegExp(`1 CVE fixed on pve1: ${cveIds.tool} 2 CVEs still wait for a restart of pve1: ${cveIds.daemon}, ${cveIds.kernel}`),
       ),
-      ...findMissing(await read(cluster, 'dpkg-query -W lab-malformed'), /lab-malformed\s+1\.0-2/),
+      ...findMissing(summary, /1 update skipped by upgrade: security; .* lab-malformed could not be read/),
+      ...findMissing(await read(cluster, 'dpkg-query -W lab-malformed pve-lab'), /^lab-malformed 1\.0-1 pve-lab 1\.0-2$/),
     ]),
     createVerdict(
       'without a restart, only the fix that no process uses is running',
