@@ -128,3 +128,16 @@ test('looks for the server and the route of a storage that no node reaches', asy
     /next: make storage remote available again, because no node reaches it; check its server 198\.51\.100\.5 /,
   );
 });
+
+test('names the server of a storage of an unknown type', async () => {
+  const result = await runWithOperator(`storages: { tank: { type: custom, shared: true, served-by: 110 } }
+guests:
+  110: { name: nas, on: pve2, memory: 4GiB, storage: local }
+  101: { storage: tank }
+config: { guests: { policy: { 110: shutdown, 101: shutdown } } }`);
+  assert.deepEqual(result.problems, []);
+  assert.match(
+    result.log.join('\n'),
+    /cannot tell which machine serves storage tank[^]*vm 101 \(web\): shutting down[^]*vm 110 \(nas\): shutting down/,
+  );
+});

@@ -172,7 +172,7 @@ export class SimOperator {
 
 /** The invariants judge a run by its first configuration. They follow later edits of these settings, or do not read them. */
 const editableSettingPattern =
-  /^(?:guests\.(?:policy|patch)\.|nodes\.[^.]+\.receive_guests|on_repository_change|deadlines\.run|deactivate_)/;
+  /^(?:guests\.(?:policy|patch)\.|nodes\.[^.]+\.receive_guests|storage_servers\.|on_repository_change|deadlines\.run|deactivate_)/;
 
 function relaxesSafety(action: AdviceAction): boolean {
   return action.kind === 'set' && !editableSettingPattern.test(action.path.join('.'));

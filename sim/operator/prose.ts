@@ -67,6 +67,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/recent replica/, ({ guests, context }) => guests.map((guest) => act(() => replicate(guest, context)))],
   [/^make sure that no task is using/, ({ guests, context }) => (guests.some((guest) => hasRunningTask(guest, context)) ? undefined : [])],
   [/^raise deadlines\.run/, () => [{ kind: 'set', path: ['deadlines', 'run'], value: 14 * 24 * 60 }]],
+  [/^name its server with storage_servers: \{ (\S+): ADDRESS/, nameStorageServer],
   // These only ask the operator to read something or to wait, or they state a fact.
   [/^(?:check|review|see|find out|investigate|wait|no action|if they are harmless|to see) |^wait:|^on \S+, check/, () => []],
   [
@@ -114,6 +115,12 @@ function restoreStorage({ name, problem, context }: Instruction): AdviceActions 
         ...providers.flatMap((guest) => [repair(() => repairRestartDamage(guest, world)), startGuest(guest, context)]),
       ];
     });
+}
+
+/** The operator knows which machine serves each storage. */
+function nameStorageServer({ name, context: { world } }: Instruction): AdviceActions {
+  const storage = world.storages.all.find(({ id }) => id === name);
+  return storage && [{ kind: 'set', path: ['storage_servers', name], value: storage.server ?? 'none' }];
 }
 
 function restoreVotes({ context }: Instruction): AdviceActions {

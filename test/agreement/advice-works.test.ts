@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSite } from '../sites/sites.ts';
+import { followAdvice } from './advice-works/administrator.ts';
+import { parseBlockers } from './advice-works/printed-problems.ts';
 import { checkAdviceWorks } from './advice-works/property.ts';
+import { editGuests, editWorld, openSite, type ChangedSite } from './advice-works/site.ts';
 import { generateRandomCluster } from './clusters.ts';
 
 /** Among other obstacles, these seeds draw a detached disk beside a local one, unequal votes in a pair, and a missing backup. */
@@ -25,3 +28,16 @@ for (const seed of [2, 6, 9, 10])
   test(`advice works in the random world of seed ${seed}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
   });
+
+test('naming the server of a storage of an unknown type ends that refusal', async () => {
+  const cluster = readSite('single-node');
+  const storages = { ...cluster.world.storages, pool: { type: 'custom', shared: true, servedBy: 101 } };
+  const site = editGuests(editWorld({ ...cluster, commands: [], stopped: [] }, { storages }), [105], () => ({ storage: 'pool' }));
+  const findRefusal = async (current: ChangedSite) =>
+    parseBlockers((await (await openSite(current)).calls(['check'])).out).find(({ title }) => title.includes('serves storage pool'));
+  const problem = await findRefusal(site);
+  assert.ok(problem?.fixes[0] !== undefined);
+  const followed = followAdvice(site, problem.fixes[0], problem);
+  assert.equal(followed.kind, 'followed');
+  assert.equal(await findRefusal(followed.site), undefined);
+});

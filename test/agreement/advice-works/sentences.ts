@@ -1,5 +1,6 @@
 /** What an administrator does on reading a sentence of advice. The table also has the sentences of 0.5.0, so that the property runs on it. */
 import { isMap, parse, parseDocument } from 'yaml';
+import { listGuestAddresses } from '../../../sim/guests/guest.ts';
 import { GiB, type GuestSpec, type WorldSpec } from '../../../sim/world/spec.ts';
 import { listVmids, type PrintedProblem } from './printed-problems.ts';
 import { addFile, appendConfig, editGuestLines, editGuests, editNodes, editWorld, listNodeNames, type ChangedSite } from './site.ts';
@@ -138,6 +139,14 @@ const configurationSentences: readonly Sentence[] = [
   [
     /set snapshot: false for this guest, with guests\.patch\.\d+: (\{.*?\})/,
     (site, reading) => editSetting(site, getEntryPath(site, reading), parse(reading.words[0] ?? '')),
+  ],
+  [
+    /name its server with storage_servers: \{ (\S+): ADDRESS \}/,
+    (site, { words: [storage = ''] }) => {
+      const { server, servedBy } = site.world.storages?.[storage] ?? {};
+      const address = server ?? (servedBy === undefined ? 'none' : listGuestAddresses(servedBy, site.world.guests?.[servedBy])[0]);
+      return editSetting(site, ['storage_servers', storage], address);
+    },
   ],
   [/set (deactivate_\w+): true to .*? during the run/, (site, { words }) => editSetting(site, words, true)],
   [/set snapshot: false for this guest/, (site, reading) => editSetting(site, [...getEntryPath(site, reading), 'snapshot'], false)],
