@@ -31,7 +31,13 @@ import { deferMove, findNodeHold, findWindowHold, isHeldBack, startWhereItIs } f
 import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
 import { sendHome } from './send-home.ts';
 import { getAttempts, isBlockedFor, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
-import { isGuestNextInStartOrder, needsUnavailableShare, needsUnavailableSharedStorage, sortStartsByVmid } from './start-order.ts';
+import {
+  isGuestNextInStartOrder,
+  isHeldByStartDelay,
+  needsUnavailableShare,
+  needsUnavailableSharedStorage,
+  sortStartsByVmid,
+} from './start-order.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
 
 /** How long a stopped guest waits for its shared storage. After that it is started anyway, so that Proxmox VE reports what is wrong. */
@@ -142,7 +148,10 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
   // The node's own guests return first. Guests that were moved to make room for them only fit on their own nodes again after that.
   const ordered = [...sortStartsByVmid(ready)]
     .sort((a, b) => Number(a.change.home !== step.node) - Number(b.change.home !== step.node))
-    .filter(({ guest, need }) => need !== 'start' || isGuestNextInStartOrder(guest, starting, cluster));
+    .filter(
+      ({ guest, need }) =>
+        need !== 'start' || (isGuestNextInStartOrder(guest, starting, cluster) && !isHeldByStartDelay(guest, starting, situation)),
+    );
   const slots = [...operations, ...listHeldSlots(ordered, situation)];
   const hasFreeSlot = countFreeMigrationSlots(step.node, slots, cluster, situation.config.limits) > 0;
   const circumstances: InterruptionCircumstances = {

@@ -1,5 +1,6 @@
 /** Decides the order in which guests leave, stop and start. */
 import type { Config } from '../../../config/sections/top-level.ts';
+import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import {
   getStorageDependencyDepth,
   guestToMachineIdentity,
@@ -11,6 +12,7 @@ import { listGuestShares } from '../../../model/cluster/mounts.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
+import { measureAge } from '../../../model/time/age.ts';
 import type { Situation } from './situation.ts';
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {
@@ -75,6 +77,23 @@ export function isGuestReadyToEvacuate(
 export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
   const startsBefore = createStartOrder(others, cluster);
   return others.every((other) => !startsBefore(other, guest));
+}
+
+/**
+ * Returns whether another guest's `startup: up` delay holds this one back. Proxmox VE's `startall` starts a node's guests one by one, and
+ * waits for that delay after each successful start. Its default delay of three seconds only limits the load, and is not copied.
+ *
+ * @param others The guests that are waiting to start or are starting.
+ */
+export function isHeldByStartDelay(guest: GuestFacts, others: readonly GuestFacts[], { run, timeline, observed }: Situation): boolean {
+  const { cluster, guests } = observed.cluster();
+  return guests.some((other) => {
+    const delayS = (other.config.known ? other.config.value.startDelayS : undefined) ?? 0;
+    if (delayS === 0 || other.node !== guest.node || other.vmid === guest.vmid) return false;
+    if (others.some(({ vmid }) => vmid === other.vmid)) return other.vmid < guest.vmid && !createStartOrder(others, cluster)(guest, other);
+    const { how, end, endedAtMs } = listMovesOfGuest(run, other.vmid).at(-1) ?? {};
+    return how === 'start' && end === 'arrived' && endedAtMs !== undefined && measureAge(timeline, endedAtMs).ms < delayS * 1000;
+  });
 }
 
 /**
