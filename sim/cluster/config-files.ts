@@ -41,11 +41,12 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
     ].join('\n'),
   'user.cfg': ({ guests: { all } }) => {
     const listMembers = (name: string) => all.filter(({ pool }) => pool === name).map(({ vmid }) => vmid);
-    const pools = [...new Set(all.flatMap(({ pool }) => pool ?? []))].sort();
+    const pools = [...new Set(all.map(({ pool }) => pool))].filter((pool) => pool !== undefined).sort();
     return pools.map((name) => `pool:${name}::${listMembers(name).join(',')}::\n`).join('');
   },
   'replication.cfg': (world) =>
     world.guests.all
+      .filter(({ replicas }) => replicas.size > 0)
       .flatMap((guest) =>
         [...guest.replicas].map(
           ([target, { disabled }], index) =>
@@ -56,21 +57,7 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
   // HA rules were introduced in Proxmox VE 9. Groups are converted to rules once all nodes run that version.
   'ha/rules.cfg': (world) => (isPve8(world) ? '' : formatHaRules(world)),
   'ha/groups.cfg': (world) => (isPve8(world) ? formatHaGroups(world) : ''),
-  'ha/resources.cfg': (world) =>
-    world.ha.services.all
-      .map(({ sid, guest, requested, failback }) => {
-        const group = isPve8(world)
-          ? (world.spec.ha?.rules ?? []).findIndex(({ services, nodes }) => nodes !== undefined && services.includes(sid))
-          : -1;
-        const named = group >= 0 ? `group-${group + 1}` : isPve8(world) && !failback ? noFailbackGroup : undefined;
-        const lines = [
-          `state ${requested}`,
-          ...(named === undefined ? [] : [`group ${named}`]),
-          ...(failback || isPve8(world) ? [] : ['failback 0']),
-        ];
-        return `${guest.kind === 'qemu' ? 'vm' : 'ct'}: ${guest.vmid}\n${lines.map((line) => `\t${line}\n`).join('')}\n`;
-      })
-      .join(''),
+  'ha/resources.cfg': formatHaResources,
   'ha/manager_status': (world) => formatHaManagerStatusFile(world) ?? '',
   'mapping/pci.cfg': (world) => formatResourceMapping(world, 'pci'),
   'mapping/usb.cfg': (world) => formatResourceMapping(world, 'usb'),
@@ -87,6 +74,19 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
 
 function isPve8(world: ConfigFileWorld): boolean {
   return world.nodes.some(({ pve }) => pve === 8);
+}
+
+function formatHaResources(world: ConfigFileWorld): string {
+  const hasGroups = isPve8(world);
+  const groups = hasGroups ? (world.spec.ha?.rules ?? []) : [];
+  return world.ha.services.all
+    .map(({ sid, guest, requested, failback }) => {
+      const index = groups.findIndex(({ services, nodes }) => nodes !== undefined && services.includes(sid));
+      const group = index >= 0 ? `group-${index + 1}` : hasGroups && !failback ? noFailbackGroup : undefined;
+      const options = `${group === undefined ? '' : `\tgroup ${group}\n`}${failback || hasGroups ? '' : '\tfailback 0\n'}`;
+      return `${guest.kind === 'qemu' ? 'vm' : 'ct'}: ${guest.vmid}\n\tstate ${requested}\n${options}\n`;
+    })
+    .join('');
 }
 
 function formatHaRules(world: ConfigFileWorld): string {

@@ -5,7 +5,8 @@
 import { getQdeviceAddress } from './routes.ts';
 import type { SimCeph } from './ceph.ts';
 import { renderClusterFile, listClusterFiles, type ConfigFileWorld } from './config-files.ts';
-import type { SimGuest } from '../guests/guest.ts';
+import { SimGuestList } from './guest-list.ts';
+import { formatHaManagerState } from './ha/status.ts';
 import { formatRrdFile } from './resource-status.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { getStorageFolder } from '../hosts/paths.ts';
@@ -76,25 +77,20 @@ export function getNodeClockSeconds(node: SimNode, nowMs: number): number {
 export class SimPmxcfs {
   /** The files and folders that commands have created, by path relative to `/etc/pve`. */
   readonly made = new Map<string, PmxcfsEntry>();
+  readonly guestList: SimGuestList;
   readonly #world: PmxcfsWorld;
   #membersVersion = 9;
-  #guestsVersion = 5;
-  #vmlist: string | undefined;
   /** The content of each file at the time when its changes were last counted. */
   readonly #counted = new Map<string, { text: string; count: number }>();
-  readonly #configs = new WeakMap<SimGuest, { text: string; count: number }>();
+  #countedGuests: { readonly writes: number; readonly files: readonly string[]; readonly count: number } | undefined;
 
   constructor(world: PmxcfsWorld) {
     this.#world = world;
+    this.guestList = new SimGuestList(world);
   }
 
   touchMembers(): void {
     this.#membersVersion++;
-  }
-
-  touchGuests(): void {
-    this.#guestsVersion++;
-    this.#vmlist = undefined;
   }
 
   /** Returns whether pmxcfs is mounted on the node. */
@@ -109,7 +105,7 @@ export class SimPmxcfs {
    */
   read(node: SimNode, path: string): string | undefined {
     if (path === '.members') return this.#members(node);
-    if (path === '.vmlist') return (this.#vmlist ??= this.#guestList());
+    if (path === '.vmlist') return this.guestList.read(node);
     if (path === '.rrd') return formatRrdFile(this.#world, node);
     if (path === '.version') return this.#versions(node);
     if (path === 'corosync.conf') return this.corosyncConf();
@@ -230,41 +226,40 @@ export class SimPmxcfs {
 
   /** Returns `.version`. Changes are counted only when it is read, because a change that was reverted in between matters to no reader. */
   #versions(node: SimNode): string {
-    const { guests, nodes, timers, latencies, tasks, beganMs, corosync } = this.#world;
-    const vmlist = guests.all.map((guest) => `${guest.configPath} ${this.#configVersion(guest)}`);
+    const { nodes, timers, latencies, tasks, beganMs, corosync } = this.#world;
     const counts = {
-      starttime: Math.floor(Math.max(node.bootedAtMs, beganMs - 86_400_000) / 1000),
+      starttime: Math.floor(Math.max(this.guestList.getStartedAtMs(node), beganMs - 86_400_000) / 1000),
       clinfo: this.#membersVersion,
-      vmlist: this.#count('vmlist', vmlist.join()),
+      vmlist: this.#countGuestChanges(),
       ...Object.fromEntries(countedFiles.map((path) => [path, this.#count(path, renderClusterFile(this.#world, path) ?? '')])),
       'ha/manager_status': this.#count('ha/manager_status', this.#managerWrites()),
     };
     const kvstore = nodes
       .filter((other) => other === node || corosync.sees(node, other) || other.lostAtMs !== undefined)
       .map((other) => {
-        const own = tasks.all.filter((task) => task.node === other.name);
         const broadcasts = Math.floor(((other.lostAtMs ?? timers.now()) - beganMs) / latencies.metricsMs);
-        const tasklist = own.length + own.filter(({ status }) => status !== undefined).length + broadcasts;
+        const tasklist = tasks.countChanges(other.name) + broadcasts;
         return `"${other.name}": {\n${otherKeyCounts}"tasklist": ${tasklist}}\n`;
       });
     const lines = Object.entries(counts).map(([key, count]) => `"${key}": ${count},\n`);
     return `{\n${lines.join('')}${otherCounts}"kvstore": {\n${kvstore.join(',\n')}}\n}\n`;
   }
 
-  #configVersion(guest: SimGuest): number {
-    const { config } = guest;
-    const last = this.#configs.get(guest);
-    if (last?.text === config) return last.count;
-    const count = (last?.count ?? 0) + 1;
-    this.#configs.set(guest, { text: config, count });
-    return count;
+  #countGuestChanges(): number {
+    const { writes } = this.guestList;
+    if (this.#countedGuests?.writes !== writes) {
+      const files = this.#world.guests.all.flatMap(({ configPath, config }) => [configPath, config]);
+      const last = this.#countedGuests;
+      const isSame = last?.files.length === files.length && files.every((text, index) => text === last.files[index]);
+      this.#countedGuests = { writes, files, count: (last?.count ?? 0) + (isSame ? 0 : 1) };
+    }
+    return this.#countedGuests.count;
   }
 
   /** The HA manager rewrites its status file in every round, even if only the timestamp has changed. */
   #managerWrites(): string {
-    const { timers, beganMs, latencies } = this.#world;
-    const text = renderClusterFile(this.#world, 'ha/manager_status')?.replace(/"timestamp":\d+/, '');
-    return text === undefined ? '' : `${Math.floor((timers.now() - beganMs) / latencies.haTickMs)} ${text}`;
+    const { ha, timers, beganMs, latencies } = this.#world;
+    return ha.used ? `${Math.floor((timers.now() - beganMs) / latencies.haTickMs)} ${formatHaManagerState(this.#world)}` : '';
   }
 
   #count(path: string, text: string): number {
@@ -273,11 +268,6 @@ export class SimPmxcfs {
     const count = (last?.count ?? 0) + 1;
     this.#counted.set(path, { text, count });
     return count;
-  }
-
-  #guestList(): string {
-    const lines = this.#world.guests.all.map(({ vmid, node, kind }) => `"${vmid}": { "node": "${node}", "type": "${kind}", "version": 3 }`);
-    return `{\n"version": ${this.#guestsVersion},\n"ids": {\n${lines.join(',\n')}}\n\n}\n`;
   }
 
   /** Returns corosync.conf, or `undefined` for a standalone node. */

@@ -27,16 +27,14 @@ export function formatRrdFile(world: StatusWorld, from: SimNode): string {
   const timeByNode = new Map(
     broadcast.map((node) => [node.name, Math.floor((getLastBroadcastMs(world, node) + node.clockOffsetMs) / 1000)]),
   );
-  const guests = world.guests.all.flatMap((guest) => {
+  const lastBroadcastsMs = new Map(broadcast.map((node) => [node, getLastBroadcastMs(world, node)]));
+  const guests = world.guests.all.map((guest) => {
     const node = world.node(guest.node);
-    const time = timeByNode.get(node.name);
-    if (time === undefined) return [];
-    const { status, up, mem, uptime } = getGuestMetrics(world, guest, node);
-    const used = up ? `0.02:${guest.memoryBytes}:${mem}` : `U:${guest.memoryBytes}:U`;
-    const traffic = up ? '0:0:0:0' : 'U:U:U:U';
-    const pve9Columns = `:${up ? mem : 'U'}${(up ? ':0' : ':U').repeat(6)}`;
-    const row = `${uptime}:${guest.name}:${status}:${guest.template ? 1 : 0}:${time}:${guest.cores}:${used}:${guest.disks[0]?.bytes ?? 0}:0:${traffic}`;
-    return node.pve === 9 ? `pve-vm-9.0/${guest.vmid}:${row}${pve9Columns}\n` : `pve2.3-vm/${guest.vmid}:${row}\n`;
+    const broadcastMs = lastBroadcastsMs.get(node);
+    if (broadcastMs === undefined) return '';
+    const { status, up, mem, uptime } = getGuestMetrics(guest, node, broadcastMs);
+    const start = `${node.pve === 9 ? 'pve-vm-9.0' : 'pve2.3-vm'}/${guest.vmid}:${uptime}:${guest.name}:${status}:${guest.template ? 1 : 0}`;
+    return `${start}:${timeByNode.get(node.name)}:${formatUsageColumns(guest, up ? mem : undefined, node.pve)}\n`;
   });
   const nodes = broadcast.map((node) => {
     const { mem, uptime } = getNodeMetrics(world, node);
@@ -57,6 +55,21 @@ export function formatRrdFile(world: StatusWorld, from: SimNode): string {
     }),
   );
   return [...guests, ...nodes, ...storages].join('');
+}
+
+/** Printing large numbers is slow, and these columns rarely change. */
+const usageColumns = new WeakMap<SimGuest, { mem: number | undefined; pve: number; diskBytes: number; text: string }>();
+
+/** @param mem The memory in use, or `undefined` for a stopped guest. */
+function formatUsageColumns(guest: SimGuest, mem: number | undefined, pve: number): string {
+  const diskBytes = guest.disks[0]?.bytes ?? 0;
+  const last = usageColumns.get(guest);
+  if (last !== undefined && last.mem === mem && last.pve === pve && last.diskBytes === diskBytes) return last.text;
+  const [cpu, used, counter] = mem === undefined ? ['U', 'U', 'U'] : [0.02, mem, 0];
+  const pve9Columns = pve === 9 ? [used, ...Array<string | number>(6).fill(counter)] : [];
+  const text = [guest.cores, cpu, guest.memoryBytes, used, diskBytes, 0, counter, counter, counter, counter, ...pve9Columns].join(':');
+  usageColumns.set(guest, { mem, pve, diskBytes, text });
+  return text;
 }
 
 export function listClusterResourceRows(world: StatusWorld, from: SimNode, type: string | undefined): Row[] {
@@ -88,38 +101,38 @@ function getLastBroadcastMs(world: StatusWorld, node: SimNode): number {
 }
 
 /** Returns the guest's status as of its node's last broadcast. Guests of a dead node keep the status they had when it went down. */
-function getBroadcastStatus(world: StatusWorld, guest: SimGuest, node: SimNode): string {
+function getBroadcastStatus(guest: SimGuest, node: SimNode, broadcastMs: number): string {
   if (node.lostAtMs !== undefined && guest.changedAtMs >= node.lostAtMs) return guest.statusBefore;
-  return guest.changedAtMs > getLastBroadcastMs(world, node) ? guest.statusBefore : guest.status;
+  return guest.changedAtMs > broadcastMs ? guest.statusBefore : guest.status;
 }
 
-function getGuestMetrics(world: StatusWorld, guest: SimGuest, node: SimNode) {
-  const status = getBroadcastStatus(world, guest, node);
+function getGuestMetrics(guest: SimGuest, node: SimNode, broadcastMs: number) {
+  const status = getBroadcastStatus(guest, node, broadcastMs);
   const up = status !== 'stopped';
   return {
     status,
     up,
     mem: up ? Math.min(guest.usedMemoryBytes, Math.round(guest.memoryBytes * 0.8)) : 0,
-    uptime: up ? getBroadcastUptimeS(world, node, guest.startedAtMs) : 0,
+    uptime: up ? getBroadcastUptimeS(broadcastMs, guest.startedAtMs) : 0,
   };
 }
 
 function getNodeMetrics(world: StatusWorld, node: SimNode) {
   return {
     mem: getUsedMemoryBytes(world, node) + getArcSizeBytes(world, node),
-    uptime: getBroadcastUptimeS(world, node, node.kernelAtMs ?? node.bootedAtMs),
+    uptime: getBroadcastUptimeS(getLastBroadcastMs(world, node), node.kernelAtMs ?? node.bootedAtMs),
   };
 }
 
 /** Returns the uptime as of the last broadcast, because a row does not change between broadcasts. */
-function getBroadcastUptimeS(world: StatusWorld, node: SimNode, sinceMs: number): number {
-  return Math.max(0, Math.floor((getLastBroadcastMs(world, node) - sinceMs) / 1000));
+function getBroadcastUptimeS(broadcastMs: number, sinceMs: number): number {
+  return Math.max(0, Math.floor((broadcastMs - sinceMs) / 1000));
 }
 
 function buildGuestRow(world: StatusWorld, from: SimNode, guest: SimGuest): Row {
   const node = world.node(guest.node);
   const state = getGuestHaState(world, guest.sid);
-  const broadcast = hasBroadcast(world, from, node) ? getGuestMetrics(world, guest, node) : undefined;
+  const broadcast = hasBroadcast(world, from, node) ? getGuestMetrics(guest, node, getLastBroadcastMs(world, node)) : undefined;
   const row: Row = {};
   if (broadcast !== undefined) Object.assign(row, { cpu: broadcast.up ? 0.02 : 0, disk: 0, diskread: 0, diskwrite: 0 });
   if (state !== undefined) row['hastate'] = state;

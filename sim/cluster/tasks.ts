@@ -26,6 +26,7 @@ export class SimTasks {
   readonly all: SimTask[] = [];
   readonly #timers: SimTimers;
   readonly #nodes = new Map<string, SimNode>();
+  readonly #changes = new Map<string, number>();
   #follower: ((task: SimTask) => void) | undefined;
 
   constructor(timers: SimTimers) {
@@ -52,6 +53,7 @@ export class SimTasks {
       log: [],
     };
     this.all.push(task);
+    this.#changes.set(node.name, this.countChanges(node.name) + 1);
     this.#nodes.set(node.name, node);
     const follower = this.#follower;
     this.#follower = undefined;
@@ -72,8 +74,14 @@ export class SimTasks {
   end(task: SimTask, status: string): void {
     if (task.status !== undefined) return;
     task.status = status;
+    this.#changes.set(task.node, this.countChanges(task.node) + 1);
     task.log.push(...(status === 'OK' ? ['TASK OK'] : ['', `TASK ERROR: ${status}`]));
     task.endedAtS = Math.floor((this.#timers.now() + (this.#nodes.get(task.node)?.clockOffsetMs ?? 0)) / 1000);
+  }
+
+  /** Returns how often a task has started or ended on the node. */
+  countChanges(node: string): number {
+    return this.#changes.get(node) ?? 0;
   }
 
   /** Ends the node's running tasks with `unexpected status`, as a power failure does. */

@@ -55,8 +55,8 @@ export class SimGuest {
   shutdownMs: number | 'never' | undefined;
   /** The storage that `vzdump` has last written the guest to. */
   backupStorage: string | undefined;
-  /** The node that owns the guest's configuration. */
-  node: string;
+  /** Called whenever the configuration file is written or moved. */
+  onConfigWrite: (() => void) | undefined;
   /** False once the guest has been deleted. */
   exists = true;
   status: GuestRunState;
@@ -128,6 +128,7 @@ export class SimGuest {
   #pendingConfig: Readonly<Record<string, string>> = {};
   readonly #damaged: boolean;
   #lock: string | undefined;
+  #node: string;
   #text: string | undefined;
   #path: { readonly node: string; readonly path: string } | undefined;
 
@@ -149,7 +150,7 @@ export class SimGuest {
     this.status = spec.status ?? (this.template ? 'stopped' : 'running');
     this.statusBefore = this.status;
     this.meantToRun = this.status !== 'stopped';
-    this.node = spec.on;
+    this.#node = spec.on;
     this.home = spec.on;
     this.ha = spec.ha;
     this.shutdownMs = spec.shutdownMs;
@@ -203,6 +204,16 @@ export class SimGuest {
     return `${this.kind === 'qemu' ? 'vm' : 'ct'}:${this.vmid}`;
   }
 
+  /** The node that owns the guest's configuration. */
+  get node(): string {
+    return this.#node;
+  }
+
+  set node(node: string) {
+    this.#node = node;
+    this.onConfigWrite?.();
+  }
+
   get lock(): string | undefined {
     return this.#lock;
   }
@@ -210,7 +221,7 @@ export class SimGuest {
   set lock(lock: string | undefined) {
     this.#lock = lock;
     this.lockedForSnapshot = undefined;
-    this.#text = undefined;
+    this.#writeConfig();
   }
 
   /** True if the guest has a process, whether running or paused. */
@@ -271,7 +282,7 @@ export class SimGuest {
     if (value === 'none,media=cdrom' && this.#extra[key]?.includes('media=cdrom') === true) {
       this.#extra = { ...this.#extra, [key]: value };
       this.disks = this.disks.filter((disk) => disk.key !== key);
-      this.#text = undefined;
+      this.#writeConfig();
       return;
     }
     this.#pendingConfig = { ...this.#pendingConfig, [key]: value };
@@ -281,7 +292,7 @@ export class SimGuest {
   applyPendingConfig(): void {
     this.#extra = { ...this.#extra, ...this.#pendingConfig };
     this.#pendingConfig = {};
-    this.#text = undefined;
+    this.#writeConfig();
   }
 
   /** The configuration as `qm config` prints it, including pending changes. */
@@ -307,7 +318,7 @@ export class SimGuest {
   setUidIfMissing(uid: string): void {
     if (/(^|,)uid=/.test(this.#extra['meta'] ?? '')) return;
     this.#extra = { uid, ...this.#extra };
-    this.#text = undefined;
+    this.#writeConfig();
   }
 
   /** Returns a configuration value only if it was set explicitly. `configLines` also includes the generated ones. */
@@ -329,6 +340,11 @@ export class SimGuest {
     for (const [key, value] of Object.entries(extra)) lines[key] = key.startsWith('unused') ? value.replace(/,size=\w+/, '') : value;
     if (uid !== undefined) lines['meta'] = [lines['meta'] ?? [], `uid=${uid}`].flat().join(',');
     return Object.fromEntries(Object.entries(lines).sort(([a], [b]) => (a < b ? -1 : 1)));
+  }
+
+  #writeConfig(): void {
+    this.#text = undefined;
+    this.onConfigWrite?.();
   }
 
   #qemuLines(): Record<string, string> {

@@ -13,7 +13,7 @@ interface GuestWorld extends SimHosts {
   readonly storages: SimStorages;
   readonly machines: { at(address: string): SimNode | undefined };
   readonly tasks: SimTasks;
-  readonly pmxcfs: { touchGuests(): void };
+  readonly pmxcfs: { readonly guestList: { recordWrite(vmid: number): void } };
   readonly ha: { scheduleRound(): void };
 }
 
@@ -34,6 +34,7 @@ export class SimGuests {
     this.#world = world;
     this.#all = [...guests].sort((a, b) => a.vmid - b.vmid);
     this.#byId = new Map(this.#all.map((guest) => [guest.vmid, guest]));
+    for (const guest of guests) this.#trackConfigWrites(guest);
   }
 
   /** All existing guests, ordered by VMID. */
@@ -56,16 +57,21 @@ export class SimGuests {
   }
 
   add(guest: SimGuest): void {
+    this.#trackConfigWrites(guest);
+    this.#world.pmxcfs.guestList.recordWrite(guest.vmid);
     (this.#byId as Map<number, SimGuest>).set(guest.vmid, guest);
     this.#all = [...this.#all, guest].sort((a, b) => a.vmid - b.vmid);
-    this.#world.pmxcfs.touchGuests();
+  }
+
+  #trackConfigWrites(guest: SimGuest): void {
+    guest.onConfigWrite = () => this.#world.pmxcfs.guestList.recordWrite(guest.vmid);
   }
 
   delete(guest: SimGuest): void {
+    this.#world.pmxcfs.guestList.recordWrite(guest.vmid);
     guest.exists = false;
     guest.status = 'stopped';
     this.#all = this.#all.filter((other) => other !== guest);
-    this.#world.pmxcfs.touchGuests();
   }
 
   start(guest: SimGuest, node: SimNode): Promise<TaskExitStatus> {
@@ -188,7 +194,6 @@ export class SimGuests {
   place(guest: SimGuest, node: string): void {
     const from = guest.node;
     guest.node = node;
-    this.#world.pmxcfs.touchGuests();
     const { vmid, title } = guest;
     if (guest.up) {
       // The process on the target is new and runs the QEMU version installed there.

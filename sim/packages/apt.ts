@@ -231,6 +231,7 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   const isKernelFlagged = kernel?.endsWith('-pve') === true && kernel !== node.runningKernel && isOnPve93(apt);
   world.log.record({ type: 'package.changed', node: node.name, name: pending.name, from: pending.from, to: pending.to });
   if ((pending.requestsReboot || isKernelFlagged) && !node.rebootRequired.includes(pending.name)) node.rebootRequired.push(pending.name);
+  if (pending.name === 'pve-cluster' && !node.isPlain) world.pmxcfs.guestList.restart(node, world.timers.now());
   if (pending.name === 'corosync') world.restartCorosync(node);
   if (pending.name === 'pve-ha-manager' && !node.isPlain) world.ha.restartLrm(node);
   const exporter = findExporterByUnit(pending.name);

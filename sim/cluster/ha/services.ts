@@ -9,7 +9,6 @@ import type { HaMoveRequest } from '../../world/events.ts';
 /** The parts of the world that HA services depend on. */
 export interface HaWorld extends MigrationWorld {
   readonly crs: string | undefined;
-  readonly pmxcfs: { touchGuests(): void };
   readonly ha: { scheduleRound(): void };
 }
 
@@ -322,7 +321,6 @@ export class SimHaServices {
     if (target === undefined) return;
     service.guest.lock = undefined;
     service.guest.node = target;
-    this.#world.pmxcfs.touchGuests();
     service.node = target;
     service.work = 'none';
     this.setState(service, 'started');

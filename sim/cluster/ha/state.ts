@@ -48,7 +48,7 @@ export interface SimHaService {
   readonly sid: string;
   readonly guest: SimGuest;
   readonly comment: string | undefined;
-  readonly failback: boolean;
+  failback: boolean;
   requested: 'started' | 'stopped' | 'ignored' | 'disabled';
   state: SimHaServiceState;
   node: string;

@@ -20,23 +20,24 @@ export function buildHaManagerStatus(world: HaStatusWorld, from: SimNode): Recor
   const quorum = { node: from.name, quorate: world.corosync.quorate(from) ? '1' : '' };
   if (!world.ha.used) return { manager_status: { node_status: {} }, quorum };
   return {
-    lrm_status: Object.fromEntries(listKnownNodes(world).map((node) => [node.name, buildLrmStatus(world, node)])),
-    manager_status: buildManagerSection(world),
+    lrm_status: Object.fromEntries(
+      listKnownNodes(world).map((node) => [node.name, JSON.parse(formatLrmStatusJson(world, node)) as unknown]),
+    ),
+    manager_status: JSON.parse(formatHaManagerStatusFile(world) ?? '{}') as unknown,
     quorum,
   };
 }
 
-function buildManagerSection(world: HaStatusWorld): Record<string, unknown> {
+/** Returns the fields of the manager's status as JSON, apart from the timestamp. It is read every second, so no objects are built. */
+export function formatHaManagerState(world: HaStatusWorld): string {
   const nodes = listKnownNodes(world);
-  return {
-    ...(world.ha.master === undefined ? {} : { master_node: world.ha.master }),
-    node_request: Object.fromEntries(
-      nodes.filter(({ requestedAtMs }) => requestedAtMs > 0).map((node) => [node.name, node.requested ? { maintenance: 1 } : {}]),
-    ),
-    node_status: Object.fromEntries(nodes.map(({ name, status }) => [name, status])),
-    service_status: Object.fromEntries(listManagedServices(world).map((service) => [service.sid, buildServiceStatus(world, service)])),
-    timestamp: getLastStatusTimeS(world, world.ha.master ?? ''),
-  };
+  const master = world.ha.master === undefined ? '' : `"master_node":"${world.ha.master}",`;
+  const requests = nodes
+    .filter(({ requestedAtMs }) => requestedAtMs > 0)
+    .map(({ name, requested }) => `"${name}":{${requested ? '"maintenance":1' : ''}}`);
+  const states = nodes.map(({ name, status }) => `"${name}":"${status}"`);
+  const services = listManagedServices(world).map((service) => formatServiceStatus(world, service));
+  return `${master}"node_request":{${requests.join()}},"node_status":{${states.join()}},"service_status":{${services.join()}}`;
 }
 
 function listKnownNodes(world: HaStatusWorld): readonly SimHaNode[] {
@@ -48,13 +49,13 @@ function listKnownNodes(world: HaStatusWorld): readonly SimHaNode[] {
  * `pmxcfs-ha-manager-status`).
  */
 export function formatHaManagerStatusFile(world: HaStatusWorld): string | undefined {
-  return world.ha.used ? JSON.stringify(buildManagerSection(world)) : undefined;
+  return world.ha.used ? `{${formatHaManagerState(world)},"timestamp":${getLastStatusTimeS(world, world.ha.master ?? '')}}` : undefined;
 }
 
 /** Returns `/etc/pve/nodes/NODE/lrm_status`, which every LRM writes even if HA is unused. */
 export function formatLrmStatusFile(world: HaStatusWorld, name: string): string | undefined {
   const node = world.ha.nodes.get(name);
-  return node?.known === true ? JSON.stringify(buildLrmStatus(world, node)) : undefined;
+  return node?.known === true ? formatLrmStatusJson(world, node) : undefined;
 }
 
 /** Returns `GET /cluster/ha/resources`. */
@@ -158,40 +159,29 @@ function listManagedServices(world: HaStatusWorld): SimHaService[] {
   return world.ha.services.all.filter(({ requested }) => requested !== 'ignored');
 }
 
-function buildLrmStatus(world: HaStatusWorld, node: SimHaNode): Record<string, unknown> {
-  const results: Record<string, { exit_code: number; sid: string; state: string }> = Object.fromEntries(
-    listManagedServices(world)
-      .filter((service) => service.node === node.name)
-      .map(({ uid, sid, state }) => [uid, { exit_code: 0, sid, state }]),
-  );
-  const { lastResult: last } = node;
-  if (last !== undefined && Object.keys(results).length === 0) results[last.uid] = { exit_code: 0, sid: last.sid, state: last.state };
-  return { mode: node.lrmMode, results, state: getLrmState(world, node), timestamp: getLrmStatusTimeS(world, node) };
+function formatLrmStatusJson(world: HaStatusWorld, node: SimHaNode): string {
+  const services = world.ha.services.all.filter((service) => service.node === node.name && service.requested !== 'ignored');
+  const reported = services.length === 0 && node.lastResult !== undefined ? [node.lastResult] : services;
+  const results = reported.map(({ uid, sid, state }) => `"${uid}":{"exit_code":0,"sid":"${sid}","state":"${state}"}`);
+  const state = getLrmState(world, node);
+  return `{"mode":"${node.lrmMode}","results":{${results.join()}},"state":"${state}","timestamp":${getLrmStatusTimeS(world, node)}}`;
 }
 
 function getLrmState(world: HaStatusWorld, node: SimHaNode): string {
+  if (node.lrmMode === 'active' && world.ha.armed(node.name)) return 'active';
   const busy = listManagedServices(world).some(
     (service) => (service.node === node.name || service.maintenanceNode === node.name) && service.state !== 'stopped',
   );
-  if (node.lrmMode === 'active' && world.ha.armed(node.name)) return 'active';
   if (node.lrmMode === 'maintenance') return busy ? 'maintenance' : 'wait_for_agent_lock';
   return busy ? 'active' : 'wait_for_agent_lock';
 }
 
-function buildServiceStatus(
-  world: HaStatusWorld,
-  { guest, maintenanceNode, node, state, target, uid }: SimHaService,
-): Record<string, unknown> {
+function formatServiceStatus(world: HaStatusWorld, { guest, maintenanceNode, node, sid, state, target, uid }: SimHaService): string {
   // A node that went down never reported that its guests stopped, so they still appear to be running.
-  const running = guest.up || world.findNode(node)?.lostAtMs !== undefined;
-  return {
-    ...(maintenanceNode === undefined ? {} : { maintenance_node: maintenanceNode }),
-    node,
-    ...(state === 'started' && running ? { running: 1 } : {}),
-    state,
-    ...(target === undefined ? {} : { target }),
-    uid,
-  };
+  const running = state === 'started' && (guest.up || world.findNode(node)?.lostAtMs !== undefined) ? '"running":1,' : '';
+  const from = maintenanceNode === undefined ? '' : `"maintenance_node":"${maintenanceNode}",`;
+  const to = target === undefined ? '' : `"target":"${target}",`;
+  return `"${sid}":{${from}"node":"${node}",${running}"state":"${state}",${to}"uid":"${uid}"}`;
 }
 
 function getDisplayedState({ state, guest }: SimHaService): string {

@@ -69,6 +69,10 @@ function setResourceOptions(process: SimProcess, [sid = '', ...options]: readonl
   const service = process.world.ha.services.find(sid);
   if (service === undefined) return process.fail(255, `no such resource '${sid}'`);
   if (!process.world.corosync.quorate(process.node)) return process.fail(255, 'cluster not ready - no quorum?');
+  if (options.includes('--failback')) {
+    if (process.node.pve === 8) return process.fail(255, 'Unknown option: failback');
+    service.failback = options[options.indexOf('--failback') + 1] !== '0';
+  }
   const state = options[options.indexOf('--state') + 1];
   if (state === 'started' || state === 'stopped' || state === 'ignored' || state === 'disabled')
     process.world.ha.services.request(service, state);

@@ -82,7 +82,6 @@ function setVmOptions(process: SimProcess, { operands: [vmid], options }: GuestC
       .map(([key, value]) => `-${key} ${value}`)
       .join(' ')}`,
   );
-  process.world.pmxcfs.touchGuests();
   return 0;
 }
 
