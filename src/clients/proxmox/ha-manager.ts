@@ -33,10 +33,11 @@ export const haManagerStatusSchema = z.object({
         z.record(
           z.string(),
           z.object({
-            node: optionalJsonField(z.string()),
+            // `optionalJsonField` is too slow for fields that every service has at every poll.
+            node: z.string().nullish(),
             state: z.string(),
-            target: optionalJsonField(z.string()),
-            maintenance_node: optionalJsonField(z.string()),
+            target: z.string().nullish(),
+            maintenance_node: z.string().nullish(),
           }),
         ),
       ),
@@ -141,7 +142,7 @@ function buildHaServices(status: HaManagerStatus, resources: readonly HaResource
       node: service.node ?? '',
       state: service.state,
       requested: requested.get(sid) ?? 'removed',
-      ...omitUndefined({ target: service.target, maintenanceNode: service.maintenance_node }),
+      ...omitUndefined({ target: service.target ?? undefined, maintenanceNode: service.maintenance_node ?? undefined }),
     };
   });
   const queued = waiting.map(({ sid, requested: action }): HaServiceFacts => ({ sid, node: '', state: 'queued', requested: action }));

@@ -40,6 +40,7 @@ export function resolveGuestSetting<Entry, Value>(
   guest: SelectableGuest,
   read: (entry: Entry, selector: string) => Value | undefined,
 ): SelectedSetting<Value> {
+  if (Object.keys(entries).length === 0) return { kind: 'unset' };
   const lookUp = (selector: string): readonly SelectedValue<Value>[] => {
     // `Object.hasOwn` keeps a guest named `constructor` from matching the inherited property.
     const value = Object.hasOwn(entries, selector) ? read(entries[selector] as Entry, selector) : undefined;

@@ -58,7 +58,10 @@ export function addClockReading(periods: readonly ClockPeriod[], { atMs, stamp }
 }
 
 export function buildTimeline(periods: readonly ClockPeriod[], now: ClockReading): Timeline {
-  return buildRecordedTimeline(addClockReading(periods, now), now.atMs);
+  // Whether the clock has changed depends only on the first and last time of each period, so the others are rarely copied.
+  const outline = periods.map((period) => ({ ...period, timesMs: [...period.timesMs.slice(0, 1), ...period.timesMs.slice(-1)] }));
+  const timeline = buildRecordedTimeline(addClockReading(outline, now), now.atMs);
+  return timeline.clockChanges.length === 0 ? timeline : buildRecordedTimeline(addClockReading(periods, now), now.atMs);
 }
 
 /** Builds the timeline as it was at the latest reading of `periods`, which showed the time `nowMs`. */

@@ -96,15 +96,14 @@ const guestRowPattern = /^[^:]*:(.*?):([a-z][a-z-]*):([01]):(\d{9,}):(.*)$/s;
 
 function parseGuestRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdGuestStatus {
   const [, name = '', status, template, writtenAtS, values = ''] = guestRowPattern.exec(rest) ?? [];
-  const [, , maxMemory, memory, , disk, , , , , hostMemory] = values.split(':');
+  const [, , maxMemory, memory, , disk, , , , , hostMemory] = values.split(':', 11);
   if (status === undefined || disk === undefined) throw createUnparsableOutputError(source, 'the row of a guest', line);
-  return {
-    writtenAtS: Number(writtenAtS),
-    status,
-    template: template === '1',
-    ...(name === '' || name === 'U' ? {} : { name }),
-    ...parseNumbers({ maxMemoryBytes: maxMemory, memoryBytes: memory, hostMemoryBytes: hostMemory }, line, source),
-  };
+  // `Object.assign` is much faster than spreading, and this runs for every guest at every poll.
+  return Object.assign(
+    { writtenAtS: Number(writtenAtS), status, template: template === '1' },
+    name === '' || name === 'U' ? undefined : { name },
+    parseNumbers({ maxMemoryBytes: maxMemory, memoryBytes: memory, hostMemoryBytes: hostMemory }, line, source),
+  );
 }
 
 function parseNodeRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdNodeStatus {
@@ -128,10 +127,12 @@ function parseNumbers<K extends string>(
   line: string,
   source: CommandOutputOrigin,
 ): { readonly [key in K]?: number } {
-  const entries = Object.entries<string | undefined>(texts).flatMap(([key, text]) => {
-    if (text === undefined || text === 'U' || text === '') return [];
-    if (!/^\d+(\.\d+)?(e\+\d+)?$/.test(text)) throw createUnparsableOutputError(source, key, line);
-    return [[key, Number(text)] as const];
-  });
-  return Object.fromEntries(entries) as { readonly [key in K]?: number };
+  const numbers: { [key in K]?: number } = {};
+  for (const key in texts) {
+    const text = texts[key];
+    if (text === undefined || text === 'U' || text === '') continue;
+    if (!/^\d+(?:\.\d+)?(?:e\+\d+)?$/.test(text)) throw createUnparsableOutputError(source, key, line);
+    numbers[key] = Number(text);
+  }
+  return numbers;
 }

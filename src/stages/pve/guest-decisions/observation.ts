@@ -19,6 +19,15 @@ class MissingFactError extends Error {
   }
 }
 
+/** Creates the error without a stack trace, which is expensive and which `tryDecision` would discard. */
+function createMissingFactError(request: FactRequest): MissingFactError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new MissingFactError(request);
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 /** A fact is identified by its name and its first argument, which names a guest, node, unit or task. */
 export function getFactKey(name: FactName, subject?: string | number | { readonly vmid: number; readonly node?: string }): string {
   return `${name}:${typeof subject === 'object' ? `${subject.vmid}@${subject.node ?? ''}` : (subject ?? '')}`;
@@ -30,7 +39,7 @@ export function createObservation(facts: ReadonlyMap<string, unknown>): Observat
     (name: FactName) =>
     (...args: [subject?: Parameters<typeof getFactKey>[1], ...unknown[]]): unknown => {
       const key = getFactKey(name, args[0]);
-      if (!facts.has(key)) throw new MissingFactError({ name, args, key });
+      if (!facts.has(key)) throw createMissingFactError({ name, args, key });
       return facts.get(key);
     };
   return new Proxy({} as Observation, { get: (_target, name) => createGetter(name as FactName) });
