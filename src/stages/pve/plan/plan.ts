@@ -37,6 +37,7 @@ import {
 } from './node-steps.ts';
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, formatRebootAdvice, listPlannedRebootReasons, findRebootRemedy } from './reboot-decision.ts';
+import { describeHaFailback } from './ha-failback.ts';
 import { describeStaleReplicas } from './stale-replicas.ts';
 import { listPackageNotes } from '../../../model/packages/rejection-text.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -207,6 +208,7 @@ export function buildNodePlan(
         ...skippedCeph,
         ...listPackageNotes(set),
         describeGuestsNeedingRestart(name, set, cluster),
+        steps.some(({ kind }) => kind === 'maintenance-on') ? describeHaFailback(name, cluster, config) : undefined,
       ),
     },
   };
