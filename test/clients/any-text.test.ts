@@ -111,6 +111,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   glusterBricksQuery: () => ['gv0'],
   guestAgentSettingQuery: () => [101],
   processCommandLineQuery: () => [101],
+  selectedGuestConfigsQuery: () => [[{ ...guest, node: 'pve1' }]],
   guestStatusQuery: () => [guest],
   guestAgentPingQuery: () => [101],
   guestStateQuery: () => [guest],

@@ -20,6 +20,7 @@ import * as exporters from '../../src/stages/exporters/clients/exporter-service.
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
 import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots.ts';
 import * as ha from '../../src/clients/proxmox/ha-manager.ts';
+import { selectedGuestConfigsQuery } from '../../src/clients/proxmox/guests/guest-config.ts';
 import { statPathsQuery } from '../../src/stages/pve/clients/host-paths.ts';
 import { diskSpaceQuery, holdFilesQuery } from '../../src/clients/linux/host.ts';
 import { predictedInterfaceNamesQuery } from '../../src/clients/linux/network.ts';
@@ -153,6 +154,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   requestHaMaintenance: [(word) => ha.requestHaMaintenance(at, word, 'enable')],
   requestHaServiceMigration: [(word) => ha.requestHaServiceMigration(at, word, 'x'), (word) => ha.requestHaServiceMigration(at, 'x', word)],
   requestHaServiceStateChange: [(word) => ha.requestHaServiceStateChange(at, word, 'started')],
+  selectedGuestConfigsQuery: [(word) => selectedGuestConfigsQuery([{ vmid: 101, kind: 'qemu', node: word }])],
   statPathsQuery: [(word) => statPathsQuery([word])],
   readAptProxies: [(word) => readAptProxies(at, { proxies: [], proxyDetectors: [word] }).then(() => undefined)],
   proxpatchConfigQuery: [proxpatchConfigQuery],

@@ -10,6 +10,7 @@ import {
   nonEmptyLines,
   matchOutputOrThrow,
   optionalFileQuery,
+  textQuery,
   createUnparsableOutputError,
   type Query,
   type CommandOutputOrigin,
@@ -113,18 +114,46 @@ export function groupGrepLinesByFile(stdout: string, source: CommandOutputOrigin
 const vmlistSchema = z.object({
   ids: z.record(z.string().regex(/^\d+$/), z.object({ node: z.string().min(1), type: z.enum(['qemu', 'lxc']) })),
 });
+const vmlistCommand = readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.vmlist');
 
 /**
  * Lists the node of every guest, sorted by VMID. An unknown guest type makes the whole query fail, because an overlooked guest would go
  * down with its node's reboot. Source: `/etc/pve/.vmlist`.
  */
-export const guestLocationsQuery: Query<readonly GuestLocation[]> = jsonQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.vmlist'),
-  vmlistSchema,
-  ({ ids }) =>
-    Object.entries(ids)
-      .map(([vmid, { node, type }]) => ({ vmid: Number(vmid), kind: type, node }))
-      .sort((a, b) => a.vmid - b.vmid),
+export const guestLocationsQuery: Query<readonly GuestLocation[]> = jsonQuery(vmlistCommand, vmlistSchema, ({ ids }) =>
+  Object.entries(ids)
+    .map(([vmid, { node, type }]) => ({ vmid: Number(vmid), kind: type, node }))
+    .sort((a, b) => a.vmid - b.vmid),
+);
+
+export interface VersionedGuest extends GuestLocation {
+  /** It changes with the guest's config file, and can only be compared with versions from the same pmxcfs process. */
+  readonly version: number;
+}
+
+const vmlistLinePattern = /^"(\d+)": \{ "node": "([^"/]+)", "type": "(qemu|lxc)", "version": (\d+) \}[,}]$/;
+
+/**
+ * Lists the guests like `guestLocationsQuery`, with their versions. It runs at every poll, so it matches the lines that
+ * `cfs_create_vmlist_msg` in pmxcfs prints, which is several times faster than validating JSON.
+ *
+ * @throws UnparsableOutputError if the file has any other layout, in which case the caller has to use `guestLocationsQuery`.
+ */
+export const guestVersionsQuery: Query<readonly VersionedGuest[]> = textQuery(vmlistCommand, (text, source) => {
+  const [entries] = matchOutputOrThrow(text, /^\{\n"version": \d+,\n"ids": \{\n(.*\}\})\n\n\}\n$/s, 'the guest list', source);
+  const guests: VersionedGuest[] = [];
+  for (const line of entries.split('\n')) {
+    const [, vmid, node, kind, version] = vmlistLinePattern.exec(line) ?? [];
+    if (node === undefined) throw createUnparsableOutputError(source, 'a guest', line);
+    guests.push({ vmid: Number(vmid), kind: kind === 'lxc' ? 'lxc' : 'qemu', node, version: Number(version) });
+  }
+  return guests.sort((a, b) => a.vmid - b.vmid);
+});
+
+/** Reads when the local pmxcfs process started, in seconds since the epoch. */
+export const pmxcfsStartTimeQuery: Query<number> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.version'),
+  (text, source) => Number(matchOutputOrThrow(text, /^\{\s*"starttime": (\d+),/, 'the start time', source)[0]),
 );
 
 /**

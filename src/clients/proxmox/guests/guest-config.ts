@@ -37,6 +37,29 @@ export const guestConfigsQuery: Query<ReadonlyMap<number, GuestConfigFile>> = ra
   },
 );
 
+/** Reads the configs of these guests, keyed by VMID. It fails unless every file was read completely. An empty file is omitted. */
+export function selectedGuestConfigsQuery(
+  guests: readonly Pick<GuestFacts, 'vmid' | 'kind' | 'node'>[],
+): Query<ReadonlyMap<number, GuestConfigFile>> {
+  const guestsByPath = new Map(
+    guests.map((guest) => [`${nodesFolder}${guest.node}/${guest.kind === 'lxc' ? 'lxc' : 'qemu-server'}/${guest.vmid}.conf`, guest]),
+  );
+  return rawQuery(
+    withLargeOutputLimit(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-H', '', ...guestsByPath.keys())),
+    (result, source, fail) => {
+      if (result.exitCode > 1) throw fail();
+      return new Map(
+        [...splitGrepOutputByFile(result.stdout, source)].map(([path, printed]) => {
+          const guest = guestsByPath.get(path);
+          if (guest === undefined) throw createUnparsableOutputError(source, 'the name of a file', path);
+          const { vmid, node, kind } = guest;
+          return [vmid, { node, kind, ...parseConfigFile(path, kind, extractFileLines(printed, path)) }];
+        }),
+      );
+    },
+  );
+}
+
 const nodesFolder = '/etc/pve/nodes/';
 
 function splitGrepOutputByFile(stdout: string, source: CommandOutputOrigin): ReadonlyMap<string, string> {

@@ -5,7 +5,7 @@ import { bootIdQuery, clockSynchronisedQuery } from '../../../clients/linux/host
 import { runningKernelQuery } from '../../../clients/linux/kernel.ts';
 import { activeInterfaceNamesQuery, configuredInterfaceNamesQuery, corosyncLinksQuery } from '../../../clients/linux/network.ts';
 import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/systemd.ts';
-import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { storageStatesQuery } from '../../../clients/proxmox/storage-status.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -25,6 +25,7 @@ import { readCephFacts } from '../clients/ceph/facts.ts';
 import { readRedundantStorages, redundancySystemsQuery } from '../clients/redundancy/facts.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import { readBootFindings } from './boot-history.ts';
+import { readResourceFiles } from './changed-guests.ts';
 import { tryQueries } from './try-read.ts';
 
 export const nodeHealthQueries = {
@@ -54,7 +55,7 @@ export async function observeNodes<T extends ObservedNode>(
   if (nodes.length === 0) return [];
   const local = getLocalShell(context);
   const hasCeph = nodes.some(({ baseline: { cephDaemons = [] } }) => cephDaemons.length > 0);
-  const view = Promise.all([readClusterView(local), hasCeph ? readCephFacts(local) : undefined]);
+  const view = Promise.all([readClusterView(context), hasCeph ? readCephFacts(local) : undefined]);
   const isStandalone = context.getClusterState().membership.kind === 'lone';
   return Promise.all(
     nodes.map(async (one) => {
@@ -86,9 +87,9 @@ export function withStorageStates(rows: NodeObservation['storages'], states: Sto
   return mapQueryResult(rows, (all) => all.map((row) => (isLost(row) ? { ...row, available: false } : row)));
 }
 
-async function readClusterView(local: HostShell): Promise<Pick<NodeObservation, 'storages'> & { readonly offline: readonly string[] }> {
-  const files = await tryQueries(local, clusterResourceFileQueries);
-  const resources = await getClusterResourcesWithApiFallback(local, files).catch(toUnknown);
+async function readClusterView(context: RunContext): Promise<Pick<NodeObservation, 'storages'> & { readonly offline: readonly string[] }> {
+  const files = await readResourceFiles(context, {});
+  const resources = await getClusterResourcesWithApiFallback(getLocalShell(context), files).catch(toUnknown);
   const members = files.members.known && files.members.value.kind === 'cluster' ? files.members.value.nodes : [];
   return {
     storages: mapQueryResult(resources, ({ storages }) => storages),

@@ -15,12 +15,14 @@ import {
 import type { GuestLocation } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { replicationStateQuery, type ReplicationState } from '../clients/replication.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
-import { tryQuery } from '../../../clients/core/query.ts';
+import { tryQuery, type QueryResults } from '../../../clients/core/query.ts';
 import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listServersOfStorage, type HaFacts, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Host, Shell } from '../../../ports/shell.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { readResourceFiles } from './changed-guests.ts';
 import { tryQueries, tryRead } from './try-read.ts';
 
 /** Holds the part of the cluster state that changes while guests move. */
@@ -40,7 +42,20 @@ export interface GuestAndHaState {
  * @param nowMs The current time, used to compute the age of the HA manager's status.
  */
 export async function readGuestAndHaState(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
-  const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
+  return buildGuestAndHaState(await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries }), local, nowMs);
+}
+
+/** Gives the same result as `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */
+export async function pollGuestAndHaState(context: RunContext): Promise<GuestAndHaState> {
+  const nowMs = context.runtime.ports.clock.now();
+  return buildGuestAndHaState(await readResourceFiles(context, { written: haFilesQuery }), getLocalShell(context), nowMs);
+}
+
+async function buildGuestAndHaState(
+  { written, ...files }: QueryResults<{ written: typeof haFilesQuery } & typeof clusterResourceFileQueries>,
+  local: HostShell,
+  nowMs: number,
+): Promise<GuestAndHaState> {
   const { placements, configs, cluster: clusterConfig } = files;
   const needsApi = written.known && written.value === undefined;
   const [resources, haData] = await Promise.all([
@@ -56,8 +71,14 @@ export async function readGuestAndHaState(local: HostShell, nowMs: number): Prom
     storages: resources.known ? knownValue(resources.value.storages) : resources,
     ha,
     nodes: resources.known ? knownValue(resources.value.nodes) : resources,
-    macs: new Map(configs.known ? [...configs.value].flatMap(([vmid, { macs }]) => macs.map((mac) => [mac, vmid] as const)) : []),
+    macs: mapMacsToVmids(valueOrDefault(configs, new Map<number, GuestConfigFile>())),
   };
+}
+
+function mapMacsToVmids(configs: ReadonlyMap<number, GuestConfigFile>): ReadonlyMap<string, number> {
+  const vmids = new Map<string, number>();
+  for (const [vmid, { macs }] of configs) for (const mac of macs) vmids.set(mac, vmid);
+  return vmids;
 }
 
 function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaFacts {
@@ -67,11 +88,13 @@ function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaF
   // current node (see select_service_node in PVE::HA::Manager).
   const together = haRules.filter((rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive');
   const staying = new Set([...withoutFailback, ...together.flatMap(({ services }) => services)]);
-  const services = ha.services.map((service) => ({
-    ...service,
-    ...(staying.has(service.sid) ? { failback: false as const } : {}),
-    ...omitUndefined({ unknownOptions: clusterConfig.known ? clusterConfig.value.unknownHaOptions[service.sid] : undefined }),
-  }));
+  const services = ha.services.map((service) => {
+    const failback = staying.has(service.sid) ? (false as const) : undefined;
+    const unknownOptions = clusterConfig.known ? clusterConfig.value.unknownHaOptions[service.sid] : undefined;
+    return failback === undefined && unknownOptions === undefined
+      ? service
+      : { ...service, ...omitUndefined({ failback, unknownOptions }) };
+  });
   return { ...ha, services, rules: mapQueryResult(clusterConfig, ({ haRules }) => haRules) };
 }
 

@@ -7,7 +7,7 @@ import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { readGuestAndHaState, getClusterSettings } from './observe-guests.ts';
+import { pollGuestAndHaState, getClusterSettings } from './observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';
@@ -39,7 +39,7 @@ export interface RefreshedClusterState extends ClusterWithGuests {
  * @throws ShellError
  */
 export async function refreshClusterState(context: RunContext): Promise<RefreshedClusterState> {
-  const view = await readGuestAndHaState(getLocalShell(context), context.runtime.ports.clock.now());
+  const view = await pollGuestAndHaState(context);
   if (!view.guests.known) throw new UnreadableStateError(`cannot determine which node each guest is on: ${view.guests.why}`);
   if (!view.ha.known) throw new UnreadableStateError(`cannot read the HA resources: ${view.ha.why}`);
   const previous = context.getClusterState();

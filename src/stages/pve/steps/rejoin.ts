@@ -6,7 +6,8 @@ import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
 import { pmxcfsWritableQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
-import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { readResourceFiles } from '../discovery/changed-guests.ts';
+import { getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { isLrmBlocked, listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
@@ -319,7 +320,7 @@ interface ClusterCheckResult {
 const storageGraceMs = 60_000;
 
 async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, context: RunContext): Promise<ClusterCheckResult> {
-  const files = await runQueries(getLocalShell(context), clusterResourceFileQueries);
+  const files = await readResourceFiles(context, {}, runQueries);
   const now = { members: files.members, resources: await getClusterResourcesWithApiFallback(getLocalShell(context), files) };
   const waiting = listStoppedVmids(context);
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clusterMembersQuery, guestLocationsQuery } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
+import {
+  clusterMembersQuery,
+  guestLocationsQuery,
+  guestVersionsQuery,
+  pmxcfsStartTimeQuery,
+} from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import { toCommandResult, readRecording } from '../../../recorded.ts';
 import { assertUnparsable, parsed } from '../../command-results.ts';
 
@@ -75,3 +80,20 @@ test('does not silently omit a guest of an unknown type', () =>
     command: 'cat /etc/pve/.vmlist',
     field: /^ids\.101\.type$/,
   }));
+
+test('reads the versions of the guests and the start time of pmxcfs from real files', () => {
+  const read = (folder: string) => guestVersionsQuery.parse(toCommandResult(readRecording(folder, 'vmlist')), 'pve1');
+  assert.deepEqual(read('pve-8-files')[0], { vmid: 100, kind: 'qemu', node: 'pve1', version: 7 });
+  assert.deepEqual(
+    read('pve-8-files').find(({ vmid }) => vmid === 202),
+    { vmid: 202, kind: 'lxc', node: 'pve3', version: 30 },
+  );
+  assert.ok(read('pve-9-files').some(({ vmid }) => vmid === 100));
+  assert.equal(pmxcfsStartTimeQuery.parse(toCommandResult(readRecording('pve-9.2', 'pmxcfs-version')), 'pve1'), 1_797_606_970);
+});
+
+test('refuses a guest list that is cut off, or has a guest of an unknown type', () => {
+  const { stdout } = toCommandResult(readRecording('pve-8-files', 'vmlist'));
+  for (const text of [stdout.slice(0, stdout.indexOf('"202"')), stdout.replace('lxc', 'openvz')])
+    assertUnparsable(() => parsed(guestVersionsQuery, text), { command: 'cat /etc/pve/.vmlist', field: /guest/ });
+});
