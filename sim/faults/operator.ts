@@ -17,7 +17,9 @@ export const operatorFaults = {
     title: `a backup of guest ${vmid} starts`,
     operatorAction: 'starts-backup',
     inject: ({ world }) => {
-      const guest = world.guest(vmid);
+      const guest = world.guests.find(vmid);
+      // Another fault may have deleted the guest since this backup was scheduled.
+      if (guest === undefined) return;
       const task = world.tasks.start(world.node(guest.node), 'vzdump', `${vmid}`);
       guest.lock = 'backup';
       world.timers.after(takesMs, () => {
