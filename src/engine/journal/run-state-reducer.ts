@@ -23,7 +23,7 @@ import {
   type PlannedStepGroup,
   type StepStateBase,
 } from './run-state.ts';
-import { getPauseCodeProperties } from '../../model/run/pause.ts';
+import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
 import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
@@ -163,7 +163,7 @@ function reduceEvent(
       return {};
     }
     case 'step.acting':
-      updateRunningStep(steps, event.step, { held: undefined });
+      updateRunningStep(steps, event.step, { held: undefined, hasActed: true });
       return {};
     case 'reboot.announced':
       return { announcedReboot: event.node };
@@ -279,8 +279,8 @@ function reduceEvent(
     }
     case 'run.paused': {
       const { type, ...reason } = event;
-      const isRefused = getPauseCodeProperties(event.code).gate === true || event.code === 'reboot.refused';
-      if (isRefused && event.step !== undefined) holdStepWithoutEvents(steps, event.step, true);
+      if (event.step !== undefined && showsStepHadNoEffect(event.code, steps.get(event.step)))
+        holdStepWithoutEvents(steps, event.step, true);
       const step = event.step === undefined ? undefined : steps.get(event.step);
       const isStepHeld = step?.status === 'in-flight' && step.held === 'until-acting';
       return {
@@ -379,9 +379,22 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   return step;
 }
 
-function updateRunningStep(steps: Map<StepId, StepState>, id: StepId, update: Pick<RunningStep, 'held' | 'installed' | 'wentDown'>): void {
+function updateRunningStep(
+  steps: Map<StepId, StepState>,
+  id: StepId,
+  update: Pick<RunningStep, 'held' | 'hasActed' | 'installed' | 'wentDown'>,
+): void {
   const stepState = steps.get(id);
   if (stepState?.status === 'in-flight') steps.set(id, { ...stepState, ...update });
+}
+
+/**
+ * A gate can also pause a resumed run before it has looked at the interrupted step. Once a reboot has been requested, only that step's own
+ * refusals show that the node is still up.
+ */
+function showsStepHadNoEffect(code: PauseCode, stepState: StepState | undefined): boolean {
+  if (code === 'reboot.refused' || code === 'reboot.unsafe') return true;
+  return getPauseCodeProperties(code).gate === true && !(stepState?.status === 'in-flight' && stepState.hasActed === true);
 }
 
 /** Concludes from another event whether a step is held back. A step that still awaits its `step.acting` event needs no such conclusion. */

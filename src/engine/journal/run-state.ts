@@ -139,6 +139,8 @@ export type StepState =
        * step that writes no such event, and that a safety check has paused.
        */
       readonly held?: 'until-acting' | 'until-resumed' | undefined;
+      /** True once the step has journaled `step.acting`. */
+      readonly hasActed?: true;
       /** The packages that an upgrade had installed when the run gave up on it. */
       readonly installed?: PackageSet;
       /** True for a restart whose guest has gone down and not come back. */
