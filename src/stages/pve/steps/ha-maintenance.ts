@@ -65,13 +65,18 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
   run: async (step, _remembered, context) => {
     const { node } = step;
-    if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
+    const { clock } = context.runtime.ports;
+    const beganMs = clock.elapsed();
+    if (context.getClusterStateAgeMs() > maxStateAgeMs) await waitForOtherNodes(node, await context.refreshClusterState(), context);
     await assertNoHaGuestIsStarting(node, context);
     assertHaTargetsOnSuitableRelease(node, context);
     await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
     await moveStorageServersBeforeHaMaintenance(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
+    // A query may have been slow because another node has gone down.
+    if (clock.elapsed() - beganMs > maxStateAgeMs && (await mayBeMissingQuorumVotes(context)))
+      await waitForOtherNodes(node, await context.refreshClusterState(), context);
     await confirmStepAllowed(step, context);
     await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node } });
     await sendMaintenanceRequest(node, 'enable', context);
