@@ -91,9 +91,11 @@ function toDrainStep(step: StopGuestsStep): DrainStep {
 }
 
 /** A node's turn has not begun while its drain waits for its first guest, for example during a backup or a hook. */
-function createRecheck({ node }: DrainStep, context: RunContext): () => Promise<boolean> {
+function createRecheck({ id, node }: DrainStep, context: RunContext): () => Promise<boolean> {
   const { clock } = context.runtime.ports;
-  let checkedAtMs = clock.elapsed();
+  // The checks before an interrupted drain were made by an earlier process.
+  const wasInterrupted = context.state().steps.get(id)?.firstAtMs !== undefined;
+  let checkedAtMs = wasInterrupted ? Number.NEGATIVE_INFINITY : clock.elapsed();
   return async () => {
     const { guests, steps } = context.state();
     const hasBegun =
