@@ -28,13 +28,18 @@ export async function observeSpelling(trial: Trial, { config, targets }: Spelled
   return observations;
 }
 
-/** A plan repeats its targets as they were given, and the text of a finding names entries of the configuration. Both are left out. */
+/**
+ * A plan repeats its targets as they were given, the text of a finding names entries of the configuration, and a remedy spells out an entry
+ * that does not exist yet. These are left out.
+ */
 async function readPlan(program: SimulatedProgram, targets: readonly string[]): Promise<readonly string[]> {
   const { exit, out } = await program.calls(['plan', '--json', ...targets]);
   const { digest, plan, findings = [], error } = JSON.parse(out) as PrintedPlan;
   if (error?.problems !== undefined) throw new Error(`the configuration was refused: ${out}\n${program.config}`);
   const blockers = findings.filter(({ severity }) => severity === 'blocker').map(({ check, subject }) => `${check} blocks ${subject}`);
-  const fields = listFields('plan', plan).filter((line) => !line.startsWith('plan.targets.requested'));
+  const fields = listFields('plan', plan)
+    .filter((line) => !line.startsWith('plan.targets.requested'))
+    .map((line) => line.replace(/, with guests\.patch\.\d+: \{ name: [^,]+, snapshot: false \}/, ''));
   return [`exit code ${exit}`, ...blockers, ...fields, `digest ${digest}`];
 }
 
