@@ -5,8 +5,7 @@ import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/wo
 import { getMachinePatchConcurrency } from '../src/engine/machines/machine-turns.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
 import { buildMaxBudget, formatSeconds, type Benchmark, type Measurement } from './measurement.ts';
-import { getJournalTimeSpan } from './unavoidable-work.ts';
-import { simulateFinishedRun, simulateRun } from './simulated-run.ts';
+import { getRunDurationMs, simulateFinishedRun, simulateRun } from './simulated-run.ts';
 
 const packages = Array.from({ length: 20 }, (_, at) => ({ name: `lib${at + 1}`, from: '1.0-1', to: '1.0-2' }));
 
@@ -81,7 +80,7 @@ export const guestPatchingBenchmark: Benchmark = {
     const minRatio = countSequentialRounds(count) / count;
     const idle = buildContainerCluster(count, []);
     const { journal: idleJournal, calls } = await simulateRun(idle.spec, 0, idle.keys);
-    const wall = getJournalTimeSpan(idleJournal);
+    const idleMs = getRunDurationMs(idleJournal);
     const inside = calls.filter(({ host, commands }) => /^ct /.test(host) && commands.length > 1).length;
     return [
       ...(await measureOneGuest('qemu')),
@@ -94,8 +93,8 @@ export const guestPatchingBenchmark: Benchmark = {
       },
       {
         what: `a run with nothing to do in ${count} containers`,
-        measured: formatSeconds(wall.toMs - wall.fromMs),
-        budget: buildMaxBudget(wall.toMs - wall.fromMs, 20_000, '20 s'),
+        measured: formatSeconds(idleMs),
+        budget: buildMaxBudget(idleMs, 20_000, '20 s'),
       },
       { what: 'queries per container (before and after refreshing the package lists)', measured: (inside / count).toFixed(1) },
     ];

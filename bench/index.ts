@@ -1,26 +1,26 @@
 /** `npm run bench -- NAME [ARGUMENT]` prints measurements next to their budgets. A benchmark never fails for being slow. */
 import { pathToFileURL } from 'node:url';
 import { formatMeasurements, type Benchmark } from './measurement.ts';
+import { bootBenchmark } from './boots.ts';
 import { guestPatchingBenchmark } from './guests.ts';
 import { journalReadingBenchmark } from './journals.ts';
 import { memoryBenchmark } from './memory.ts';
 import { migrationVolumeBenchmark } from './moves.ts';
-import { overheadBenchmark } from './overhead.ts';
 import { webPageBenchmark } from './page.ts';
 import { planningBenchmark } from './plan.ts';
 import { pveshBenchmark } from './pvesh.ts';
 import { rehearsalBenchmark } from './rehearse.ts';
-import { simulatorSpeedBenchmark } from './sim.ts';
+import { referenceSiteBenchmark } from './sites.ts';
 import { startupBenchmark } from './start.ts';
 import { sweepBenchmark } from './sweep.ts';
 import { updateOverviewBenchmark } from './updates.ts';
 
 export const allBenchmarks: readonly Benchmark[] = [
-  overheadBenchmark,
+  referenceSiteBenchmark,
+  bootBenchmark,
   pveshBenchmark,
   planningBenchmark,
   migrationVolumeBenchmark,
-  simulatorSpeedBenchmark,
   sweepBenchmark,
   rehearsalBenchmark,
   startupBenchmark,

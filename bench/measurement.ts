@@ -2,7 +2,7 @@
 
 export interface Measurement {
   readonly what: string;
-  /** The value as it is printed, including its unit, such as `+2.1 %`. */
+  /** The value as it is printed, including its unit, such as `2.1 s`. */
   readonly measured: string;
   readonly budget?: MeasurementBudget;
 }
@@ -28,10 +28,6 @@ export function buildMaxBudget(value: number, limit: number, text: string): Meas
   return { text: `at most ${text}`, kept: value <= limit };
 }
 
-export function buildMinBudget(value: number, limit: number, text: string): MeasurementBudget {
-  return { text: `at least ${text}`, kept: value >= limit };
-}
-
 /** Formats measurements as columns of label, value and budget, and marks each one that misses its budget. */
 export function formatMeasurements(figures: readonly Measurement[]): string {
   const widest = (cells: readonly string[]) => Math.max(0, ...cells.map((cell) => cell.length));
@@ -54,11 +50,6 @@ export function computeMedian(values: readonly number[]): number {
 
 export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
-}
-
-/** Formats the percentage by which `value` exceeds `base`, such as `+3.1 %`. */
-export function formatPercentOver(value: number, base: number): string {
-  return `+${((value / base - 1) * 100).toFixed(1)} %`;
 }
 
 export function formatMebibytes(bytes: number): string {

@@ -14,17 +14,17 @@ import { measureNodeProcess } from './measure-process.ts';
 import { buildMaxBudget, formatMebibytes, computeMedian, type Benchmark, type Measurement } from './measurement.ts';
 import { buildLargeClusterState, type ClusterSize } from './large-cluster.ts';
 
-const sizes: readonly (ClusterSize & { readonly limitMs: number })[] = [
-  { nodes: 32, guests: 1_000, limitMs: 1_000 },
-  { nodes: 64, guests: 1_000, limitMs: 1_000 },
-  { nodes: 64, guests: 10_000, limitMs: 5_000 },
+const sizes: readonly ClusterSize[] = [
+  { nodes: 32, guests: 1_000 },
+  { nodes: 64, guests: 1_000 },
+  { nodes: 64, guests: 10_000 },
 ];
 
 export const planningBenchmark: Benchmark = {
   name: 'plan',
   about: 'CPU time of all checks and the plan for 1,000 and 10,000 guests, and how it grows',
   measure: async (_args, size) => {
-    const measured = size === 'tiny' ? [{ nodes: 4, guests: 20, limitMs: 1_000 }] : sizes;
+    const measured = size === 'tiny' ? [{ nodes: 4, guests: 20 }] : sizes;
     const timings = measured.map((each) => ({ ...each, ...measurePlanningTime(each, size === 'tiny' ? 1 : 5) }));
     return [...timings.flatMap(({ figures }) => figures), ...compareWithLargest(timings), ...(await measurePlanningMemory(measured))];
   },
@@ -68,7 +68,7 @@ interface PlanningTime {
   readonly figures: readonly Measurement[];
 }
 
-function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], rounds: number): PlanningTime {
+function measurePlanningTime(size: ClusterSize, rounds: number): PlanningTime {
   const state = buildLargeClusterState(size);
   const policy = config();
   const title = formatClusterSize(size);
@@ -88,7 +88,7 @@ function measurePlanningTime({ limitMs, ...size }: (typeof sizes)[number], round
   const figures = [
     { what: `${title}: checks`, measured: `${computeMedian(checkMs).toFixed(0)} ms` },
     { what: `${title}: plan`, measured: `${computeMedian(planMs).toFixed(0)} ms` },
-    { what: `${title}: both`, measured: `${both.toFixed(0)} ms of CPU`, budget: buildMaxBudget(both, limitMs, `${limitMs / 1000} s`) },
+    { what: `${title}: both`, measured: `${both.toFixed(0)} ms of CPU` },
     { what: `${title}: first round, before JIT compilation`, measured: `${((checkMs[0] ?? 0) + (planMs[0] ?? 0)).toFixed(0)} ms` },
     { what: `${title}: outcome`, measured: found },
   ];

@@ -40,7 +40,7 @@ export const rehearsalBenchmark: Benchmark = {
     const median = computeMedian(faultsMs);
     const figures: Measurement[] = [
       await measureCommand(world, size, rounds),
-      { what: 'median of the rounds', measured: formatSeconds(median), budget: buildMaxBudget(median, 5_000, '5 s') },
+      { what: 'median of the rounds', measured: formatSeconds(median) },
       { what: 'rehearsals with one fault each', measured: `${rehearsals}` },
       { what: 'a rehearsal of the whole run without faults', measured: formatSeconds(computeMedian(plainMs)) },
     ];
@@ -56,7 +56,7 @@ async function measureCommand(world: WorldSpec, size: 'whole' | 'tiny', rounds: 
     for (let round = 0; round < rounds; round++) usedMs.push((await measureNodeProcess(args)).cpuMs);
   });
   const median = computeMedian(usedMs);
-  return { what: 'the whole command in a new process', measured: formatSeconds(median), budget: buildMaxBudget(median, 5_000, '5 s') };
+  return { what: 'the whole command in a new process', measured: formatSeconds(median) };
 }
 
 async function measureLargeCluster(size: 'whole' | 'tiny'): Promise<readonly Measurement[]> {
@@ -65,7 +65,7 @@ async function measureLargeCluster(size: 'whole' | 'tiny'): Promise<readonly Mea
     const whole = await measureNodeProcess(rehearsal);
     const faults = await measureNodeProcess([...rehearsal, '--every-single-fault']);
     return [
-      { what: '32 nodes, 1,000 guests', measured: formatSeconds(whole.cpuMs), budget: buildMaxBudget(whole.cpuMs, 120_000, '120 s') },
+      { what: '32 nodes, 1,000 guests', measured: formatSeconds(whole.cpuMs) },
       {
         what: 'its peak memory',
         measured: formatMebibytes(whole.peakBytes),

@@ -9,20 +9,13 @@ import type { ShellCall } from '../sim/runtime/shell.ts';
 import type { WorldSpec } from '../sim/world/spec.ts';
 import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
 import { World } from '../sim/world/world.ts';
-import type { TimeInterval } from './intervals.ts';
 import { patchRunStages } from '../src/stages/index.ts';
-
-export interface TimedShellCall extends ShellCall {
-  readonly atMs: number;
-}
 
 export interface SimulatedRun {
   readonly world: World;
   readonly outcome: RunExecutionResult;
   readonly journal: readonly JournalEntry[];
-  readonly calls: readonly TimedShellCall[];
-  /** The intervals in which the HA manager reported a service as moving, from its decision until its first round after the arrival. */
-  readonly haMoves: readonly TimeInterval[];
+  readonly calls: readonly ShellCall[];
 }
 
 /** A run of this size that takes longer than a day is stuck. */
@@ -37,13 +30,12 @@ export async function simulateRun(spec: WorldSpec, seed: number, keys: unknown =
   const world = new World(spec, clock, new SeededRandom(seed));
   const config = configSchema.parse(keys);
   const journal: JournalEntry[] = [];
-  const calls: TimedShellCall[] = [];
-  const haMoves = recordHaMoves(world, clock);
+  const calls: ShellCall[] = [];
   const agent = new SimAgent<RunExecutionResult>({
     world,
     clock,
     ownNode: world.nodes[0]?.name ?? '',
-    hooks: [{ before: (call) => void calls.push({ ...call, atMs: clock.now() }) }],
+    hooks: [{ before: (call) => void calls.push(call) }],
     isOver: ({ kind }) => kind !== 'leaving',
     main: (ports) =>
       startOrResumeRun(
@@ -59,26 +51,11 @@ export async function simulateRun(spec: WorldSpec, seed: number, keys: unknown =
   });
   agent.start();
   const outcome = await clock.drive(agent.done, limitMs);
-  return { world, outcome, journal, calls, haMoves };
+  return { world, outcome, journal, calls };
 }
 
-/** Returns a list that keeps growing as the HA manager changes the states of its services. */
-function recordHaMoves({ ha }: World, clock: VirtualClock): readonly TimeInterval[] {
-  const moves: TimeInterval[] = [];
-  const since = new Map<string, number>();
-  const { services } = ha;
-  const setState = services.setState.bind(services);
-  services.setState = (service, state, target) => {
-    const fromMs = since.get(service.sid);
-    const isMoving = state === 'migrate' || state === 'relocate';
-    if (isMoving && fromMs === undefined) since.set(service.sid, clock.now());
-    if (!isMoving && fromMs !== undefined) {
-      moves.push({ fromMs, toMs: clock.now() });
-      since.delete(service.sid);
-    }
-    setState(service, state, target);
-  };
-  return moves;
+export function getRunDurationMs(journal: readonly JournalEntry[]): number {
+  return (journal.at(-1)?.at ?? 0) - (journal[0]?.at ?? 0);
 }
 
 /** @throws Error if the run does not finish, because measuring a blocked or paused run would be meaningless. */

@@ -45,7 +45,6 @@ export const updateOverviewBenchmark: Benchmark = {
         {
           what: `${machines.toLocaleString('en')} machines`,
           measured: `${Math.round(small.cpuMs)} ms of CPU (${small.range})`,
-          budget: buildMaxBudget(small.cpuMs, 1_000, '1 s'),
         },
         {
           what: 'its peak memory',

@@ -1,0 +1,67 @@
+/** Compares the minutes, migrations and guest restarts of a run on each reference site with their lower bounds. */
+import { parse } from 'yaml';
+import { configSchema, type Config } from '../src/config/schema.ts';
+import type { NodeSpec, WorldSpec } from '../sim/world/spec.ts';
+import { readSite, siteNames, type Site, type SiteName } from '../test/sites/sites.ts';
+import { computeLowerBound } from './lower-bound.ts';
+import { buildMaxBudget, type Benchmark, type Measurement } from './measurement.ts';
+import { getRunDurationMs, simulateFinishedRun } from './simulated-run.ts';
+
+export const referenceSiteBenchmark: Benchmark = {
+  name: 'sites',
+  about: 'minutes, moves and restarts of a run on each reference site, beside their lower bounds; pass names to select sites',
+  measure: async (args, size) => {
+    const names = size === 'tiny' ? ['two-nodes'] : args.length === 0 ? siteNames : args;
+    const figures: Measurement[] = [];
+    for (const site of names.map(parseSiteName).map(readSite))
+      figures.push(...(await measureRun(site, 'new kernel')), ...(await measureRun(site, 'pve-manager')));
+    return figures;
+  },
+};
+
+function parseSiteName(text: string): SiteName {
+  const name = siteNames.find((other) => other === text);
+  if (name === undefined) throw new Error(`there is no reference site ${text}: choose from ${siteNames.join(', ')}`);
+  return name;
+}
+
+async function measureRun(site: Site, update: 'new kernel' | 'pve-manager'): Promise<readonly Measurement[]> {
+  const hasKernel = update === 'new kernel';
+  const spec = hasKernel ? site.world : keepOnlyManagerUpdate(site.world);
+  const config = readNodeConfig(site);
+  const bound = computeLowerBound(spec, config);
+  const { world, journal } = await simulateFinishedRun(spec, 0, config);
+  const events = world.log.entries.map(({ event }) => event);
+  const moves = events.filter(({ type }) => type === 'migration.started').length;
+  const stopped = events.flatMap((event) => (event.type === 'guest.stopped' ? [event.vmid] : []));
+  const outsideHa = stopped.filter((vmid) => spec.guests?.[vmid]?.ha === undefined).length;
+  const ms = getRunDurationMs(journal);
+  const ratio = ms / bound.ms;
+  const title = `${site.name}, ${update}`;
+  return [
+    { what: `${title}: minutes`, measured: `${formatMinutes(ms)}, bound ${formatMinutes(bound.ms)}` },
+    { what: `${title}: moves`, measured: `${moves}, bound ${bound.moves}` },
+    { what: `${title}: restarts`, measured: `${stopped.length}, bound ${bound.restarts}` },
+    hasKernel
+      ? { what: `${title}: minutes relative to the bound`, measured: ratio.toFixed(3), budget: buildMaxBudget(ratio, 1.15, '1.15') }
+      : { what: `${title}: restarts outside HA`, measured: `${outsideHa}`, budget: buildMaxBudget(outsideHa, 0, '0') },
+  ];
+}
+
+/** The bound covers only the nodes, so the run patches no guest and no other machine. */
+function readNodeConfig(site: Site): Config {
+  const config = configSchema.parse(parse(site.config));
+  return { ...config, guests: { ...config.guests, patch: {} }, machines: {} };
+}
+
+function keepOnlyManagerUpdate(world: WorldSpec): WorldSpec {
+  const nodes = Object.entries(world.nodes).map(([name, { newKernel: _newKernel, pending = [], ...node }]): [string, NodeSpec] => [
+    name,
+    { ...node, pending: pending.filter((item) => item.name === 'pve-manager') },
+  ]);
+  return { ...world, nodes: Object.fromEntries(nodes) };
+}
+
+function formatMinutes(ms: number): string {
+  return (ms / 60_000).toFixed(1);
+}
