@@ -3,6 +3,7 @@
  * and its judge in the same way.
  */
 import { getConfigAt, getSimGuestTags, type RunHistory } from './history.ts';
+import { mayGuestBeTiedToNode } from './tied-guests.ts';
 
 type ConfiguredWorld = Pick<RunHistory, 'world' | 'config'>;
 
@@ -66,9 +67,12 @@ export function readMachineUpgrade(name: string, { world, config }: ConfiguredWo
   return (vmid === undefined ? undefined : readMostSpecific(vmid, world, entries)[0]) ?? config.upgrade;
 }
 
-/** Returns the policy that was in effect at the event with this index. */
+/** Returns the policy that was in effect at the event with this index. `migrate-or-shutdown` counts as the one of the two that it allows. */
 export function readGuestPolicyAt(vmid: number, index: number, history: RunHistory): string {
-  return readGuestPolicy(vmid, { world: history.world, config: getConfigAt(history, history.facts[index]?.atMs ?? 0) });
+  const atMs = history.facts[index]?.atMs ?? 0;
+  const policy = readGuestPolicy(vmid, { world: history.world, config: getConfigAt(history, atMs) });
+  if (policy !== 'migrate-or-shutdown') return policy;
+  return mayGuestBeTiedToNode(vmid, atMs, history) ? 'shutdown' : 'migrate';
 }
 
 /** An entry selects a guest only if the name matches too, because VMIDs are reused. */

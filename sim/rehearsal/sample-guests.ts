@@ -36,13 +36,16 @@ export interface GuestKindSample {
  * Returns a reduced world for one node's turn.
  *
  * @param node The node whose turn it is. Other nodes keep one HA guest each, which keeps their watchdogs armed.
+ * @param movedVmids The guests that the plan moves, which tells what `migrate-or-shutdown` means for each.
  */
-export function sampleWorldGuests(world: WorldSpec, config: Config, node: string): SampledWorld {
+export function sampleWorldGuests(world: WorldSpec, config: Config, node: string, movedVmids: readonly number[] = []): SampledWorld {
   const guests = Object.entries(world.guests ?? {}).map(([vmid, spec]) => ({ vmid: Number(vmid), spec }));
   const kept = new Map<string, GuestKindSample & { readonly key: string }>();
   for (const { vmid, spec } of guests) {
     if (spec.template === true || spec.status === 'stopped') continue;
-    const policy = getGuestPolicy(specToSelectableGuest(vmid, spec), config);
+    const configured = getGuestPolicy(specToSelectableGuest(vmid, spec), config);
+    const chosen = movedVmids.includes(vmid) ? 'migrate' : 'shutdown';
+    const policy = configured === 'migrate-or-shutdown' ? chosen : configured;
     if (spec.on !== node && !isHaManaged(spec)) continue;
     const key = spec.on === node ? getGuestKindKey(spec, policy, world) : spec.on;
     const before = kept.get(key);

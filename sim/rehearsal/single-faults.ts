@@ -19,6 +19,7 @@ import { listGuestFaultsToTry, listNodeFaultsToTry, type FaultToTry, type FaultP
 import { captureWorldSpec } from '../world/capture-spec.ts';
 import type { World } from '../world/world.ts';
 import { getDrainScope } from '../../src/model/plan/drain-scope.ts';
+import { isShutdownMethod } from '../../src/model/guests/evacuation-method.ts';
 
 /** Records, during the fault-free rehearsal, the world at the start of each turn and the running guests at the start of each step. */
 export class TurnStateRecorder {
@@ -63,7 +64,9 @@ export async function rehearseEverySingleFault(
   const turns = plan.nodePlans.flatMap((nodePlan, index): readonly Turn[] => {
     const world = worlds.byNode.get(nodePlan.node);
     if (world === undefined) return [];
-    const sample = sampleWorldGuests(world, config, nodePlan.node);
+    // A drain that spares a guest does not list it, so every guest that it does not move counts as one to shut down.
+    const moved = plan.nodePlans.flatMap(({ guests }) => guests.flatMap(({ vmid, method }) => (isShutdownMethod(method) ? [] : vmid)));
+    const sample = sampleWorldGuests(world, config, nodePlan.node, moved);
     const own = nodePlan.node === scenario.ownNode;
     const isAffected = ({ ha, policy }: GuestKindSample) => getDrainScope(nodePlan.steps) !== 'ha' || (ha && policy !== 'shutdown');
     const kinds = nodePlan.drained ? sample.kinds.filter((kind) => kind.node === nodePlan.node && isAffected(kind)) : [];

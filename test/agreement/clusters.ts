@@ -5,6 +5,7 @@ import { SimulatedProgram, type SimulatedProgramOptions } from '../cli/simulated
 import { drawCanaries } from '../seed-bad-updates.ts';
 import { drawUpgradedCanaryNode } from '../seed-canaries.ts';
 import { generateSeedWorld } from '../seed-world.ts';
+import { drawShutdownFallback } from '../seed-shutdown-fallback.ts';
 
 export interface TestCluster {
   readonly name: string;
@@ -16,7 +17,8 @@ export interface TestCluster {
 
 /** Returns the world and the settings of a seed, without its faults. */
 export function generateRandomCluster(seed: number): TestCluster {
-  const { world, ownNode, config } = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
+  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
+  const { world, ownNode, config } = drawShutdownFallback(seed, drawn);
   return { name: `seed ${seed}`, world, ownNode, config: stringify(config, { lineWidth: 0, aliasDuplicateObjects: false }) };
 }
 

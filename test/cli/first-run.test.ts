@@ -89,7 +89,7 @@ test('run offers to shut down the guests of a single node so that it can reboot'
   );
   assert.match(asked.out.written, /\nReady: 1 node, 11 packages, 1 reboot, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);
-  assert.match(service.config, /\nguests\.policy\.all: shutdown\n$/);
+  assert.match(service.config, /\nguests\.policy\.all: migrate-or-shutdown\n$/);
   assert.match((await service.calls(['status'])).out, /: 1 node patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 

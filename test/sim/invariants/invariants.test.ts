@@ -73,6 +73,12 @@ const planted: readonly Planted[] = [
     invariant: 2,
     events: [{ type: 'guest.stopped', vmid: 101, title: 'vm 101', node: 'pve1', cause: 'shutdown', why: 'it was asked to shut down' }],
   },
+  {
+    bug: 'shutting down a guest with migrate-or-shutdown that nothing ties to its node',
+    invariant: 2,
+    config: { guests: { policy: { all: 'migrate-or-shutdown' } } },
+    events: [{ type: 'guest.stopped', vmid: 101, title: 'vm 101', node: 'pve1', cause: 'shutdown', why: 'it was asked to shut down' }],
+  },
   { bug: 'rebooting the next node before the last is back', invariant: 3, events: [reboot('pve1'), reboot('pve2')] },
   {
     bug: 'putting a kernel on a node with guests',

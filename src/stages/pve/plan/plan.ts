@@ -20,6 +20,7 @@ import {
   isShutdownMethod,
   evacuationRestartsGuest,
   chooseEvacuationMethod,
+  getGuestPolicy,
 } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
@@ -236,6 +237,9 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
     vmid,
     title: formatGuestTitle(guest),
     method,
+    ...(getGuestPolicy(guest, config) === 'migrate-or-shutdown'
+      ? { policy: 'migrate-or-shutdown', ...omitUndefined({ cannotMove: cluster.shutdownFallbacks?.[vmid] }) }
+      : {}),
     ...(evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, kind) ? { restarts: true } : {}),
     ...(memoryBytes.known ? { memoryBytes: memoryBytes.value } : {}),
   };

@@ -53,7 +53,7 @@ export function describeGuestPolicyFix(
 
 /** Returns whether `all: migrate-or-shutdown` can be added to the configuration, and would shut all these guests down. */
 function areShutDownByFallback(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
-  if (cluster.membership.kind === 'lone' || !followUnsetDefault(guests, config)) return false;
+  if (!followUnsetDefault(guests, config)) return false;
   const policy = { ...config.guests.policy, all: 'migrate-or-shutdown' } as const;
   const { shutdownFallbacks = {} } = withShutdownFallbacks(cluster, { ...config, guests: { policy } });
   return guests.every(({ vmid }) => vmid in shutdownFallbacks);

@@ -8,6 +8,7 @@ import { formatSuggestedFixes, maxSuggestedFixes, type SuggestedFix } from '../.
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import {
+  getEffectiveGuestPolicy,
   getGuestPolicy,
   getGuestPolicySelector,
   isHaManagedGuest,
@@ -100,7 +101,9 @@ function checkStandaloneNode({ config, cluster, hosts }: PreflightContext): read
   return hosts.flatMap(({ node, facts }): PreflightCheckFindings => {
     if (isNodeNeverRebooted(config, node)) return [];
     if (facts.pending.known && listPlannedRebootReasons(node, facts, facts.pending.value, config).length === 0) return [];
-    const staying = listActiveGuests(cluster, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
+    const staying = listActiveGuests(cluster, node).filter(
+      (guest) => !['shutdown', 'leave'].includes(getEffectiveGuestPolicy(guest, cluster, config)),
+    );
     if (staying.length === 0) return [];
     const fixes = suggestGuestPolicyFixes(['shutdown'], staying, { cluster, config });
     const titles = staying.map(formatGuestTitle);

@@ -157,7 +157,7 @@ testCheck('guest-policy', [
   [
     'a lone node whose guests may not be stopped does not reboot',
     lone(),
-    ['warning', /pve1 would have to be rebooted manually/, /vm 101/, /guests\.policy\.101: shutdown/],
+    ['warning', /pve1 would have to be rebooted manually/, /vm 101/, /guests\.policy\.all: migrate-or-shutdown/],
   ],
   ['a lone node whose guests may be stopped is fine', policy(lone(), 'shutdown'), 'nothing'],
   ['a lone node without running guests is fine', lone({ guests: [guest(101, stopped)] }), 'nothing'],

@@ -1,0 +1,51 @@
+/**
+ * Decides from the simulated world whether `migrate-or-shutdown` may shut a guest down. It reads only configuration and hardware, never a
+ * state or a fault. Where the exact answer would need the HA manager's choice or a node's files, it allows the shutdown.
+ */
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import type { RunHistory } from './history.ts';
+import { readNodeSettings } from './node-settings.ts';
+
+export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHistory): boolean {
+  const { world } = history;
+  const guest = world.guests.find(vmid);
+  if (guest === undefined) return false;
+  const isHa = guest.ha !== undefined;
+  if (usesOwnNode(guest, world) || (isHa && (world.spec.ha?.rules ?? []).length > 0)) return true;
+  const home = world.node(guest.home);
+  const others = world.nodes.filter((node) => node !== home);
+  const isUnsuitable = (node: SimNode): boolean =>
+    !readNodeSettings(node.name, history, atMs).receivesGuests || lacksEquipment(guest, home, node, world);
+  return others.every(isUnsuitable) || (isHa && others.some(isUnsuitable));
+}
+
+function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
+  const needsHostFile = Object.entries(guest.configLines).some(
+    ([key, value]) => /^(dev\d+|hookscript|lxc\..*)$/.test(key) || (value.includes('media=cdrom') && !value.startsWith('none')),
+  );
+  const home = world.node(guest.home);
+  const hasServerOnSameNode = world.storages.all.some(
+    ({ id, server, servedBy }) =>
+      guest.disks.some(({ storage }) => storage === id) &&
+      (server === home.address ||
+        [servedBy, server === undefined ? undefined : world.storages.findRouter(home, server)].some(
+          (vmid) => vmid !== undefined && world.guests.find(vmid)?.home === guest.home,
+        )),
+  );
+  const devices = [...guest.localDevices, ...guest.mapped.keys(), ...guest.liveMigrationBlockers, ...guest.bindMounts];
+  return needsHostFile || hasServerOnSameNode || devices.length > 0;
+}
+
+function lacksEquipment(guest: SimGuest, home: SimNode, node: SimNode, world: RunHistory['world']): boolean {
+  const hasReplica = node.name in (guest.spec.replicas ?? {});
+  const lacksDisk = guest.disks.some(
+    ({ key, storage, replicated }) =>
+      world.storages.all.find(({ id }) => id === storage)?.nodes?.includes(node.name) === false ||
+      (!world.storages.isShared(storage) && !/^(efidisk|tpmstate)/.test(key) && (!hasReplica || replicated === false)),
+  );
+  const lacksNetwork =
+    Object.values(world.spec.networks ?? {}).some((nodes) => !nodes.includes(node.name)) ||
+    world.spec.nodes[home.name]?.links?.join() !== world.spec.nodes[node.name]?.links?.join();
+  return lacksDisk || lacksNetwork || node.cpuModel !== home.cpuModel || guest.cores > node.cpus || guest.memoryBytes >= node.memoryBytes;
+}
