@@ -1,5 +1,6 @@
 /** Checks that a run which has damaged a guest by restarting it does not end as a plain success, and names that guest. */
 import { damageByKind } from '../faults/restart-damage.ts';
+import type { SimGuest } from '../guests/guest.ts';
 import { isListedForPatching } from './configuration.ts';
 import { getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
@@ -21,9 +22,25 @@ export function checkRestartDamageReported(history: RunHistory): string | undefi
     const { kind, atMs, isDelayed, stopIndex } = restartDamage;
     const isCausedByRun = stopIndex >= (run[0]?.at ?? 0) && !stopsByOperator.has(stopIndex);
     // proxroll may not look into a guest that the configuration does not list.
-    const isVisible = kind === 'storages' || isListedForPatching(vmid, { world, config: getConfigAt(history, end.atMs) });
+    const isListed = isListedForPatching(vmid, { world, config: getConfigAt(history, end.atMs) });
+    const isVisible = kind === 'storages' || (isListed && !wasStillBooting(guest, stopIndex, history));
     if (isCausedByRun && isVisible && end.atMs - atMs > (isDelayed ? detectionDelayMs : 0) && damageByKind[kind].isPresent(guest, world))
       return `${title} ${damageByKind[kind].description} since the run restarted it, but the run does not report it as failed or unhealthy`;
   }
   return undefined;
+}
+
+/** Returns whether the guest had not answered since its last start when the run took it down. Nobody can know what worked in it then. */
+function wasStillBooting({ vmid, spec }: SimGuest, stopIndex: number, { facts, world }: RunHistory): boolean {
+  const startIndex = facts
+    .slice(0, stopIndex)
+    .map(({ event }) => event.type === 'guest.runs' && event.vmid === vmid)
+    .lastIndexOf(true);
+  const start = facts[startIndex];
+  if (start === undefined) return false;
+  const request = world.log.commands.find(
+    (command) => 'vmid' in command && command.vmid === vmid && command.at > startIndex && command.at <= stopIndex,
+  );
+  const takenDownAtMs = (request ?? facts[stopIndex])?.atMs ?? Number.POSITIVE_INFINITY;
+  return takenDownAtMs - start.atMs < (spec.inside?.answersAfterMs ?? 0);
 }

@@ -1,6 +1,7 @@
 /** Each test pairs something that an invariant accepts with the nearest thing that it must still report. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { damageByKind } from '../../../sim/faults/restart-damage.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { invariants } from '../../../sim/invariants/index.ts';
 import { findStopsByOperator } from '../../../sim/invariants/operator-stops.ts';
@@ -343,4 +344,24 @@ test('invariant 32 accepts a leftover silence only while the warning about it st
   assert.equal(isBroken(warns(leftover), warns('silences cannot be created')), false);
   assert.equal(isBroken(warns('silences cannot be created')), true);
   assert.equal(isBroken(warns(leftover), warns('they have now been ended', { takesBack: leftover })), true);
+});
+
+test('does not expect a report of damage inside a guest that had not answered since its start', () => {
+  const judgeDamage = (answersAfterMs: number): string | undefined => {
+    const entries: readonly Entry[] = [
+      { journal: runBegins },
+      { type: 'guest.runs', vmid: 101, title: 'ct 101', node: 'pve1', how: 'started' },
+      { action: 'shutdown', machine: 'ct 101', vmid: 101, node: 'pve1', wasUp: true, isForced: false },
+      stops(101, 'pve1', 'shutdown'),
+      { journal: { type: 'run.finished', patched: [], left: [] } },
+    ];
+    const guests = { 101: { name: 'feeds', kind: 'lxc', on: 'pve1', inside: { answersAfterMs } } } as const;
+    const history = buildHistory({ guests }, entries, { guests: { patch: { 101: 'feeds' } } });
+    const guest = history.world.guest(101);
+    damageByKind.service.set(guest, history.world, true);
+    guest.restartDamage = { kind: 'service', atMs: 0, isDelayed: false, stopIndex: 1 };
+    return judge(52, history);
+  };
+  assert.equal(judgeDamage(61_000), undefined);
+  assert.match(judgeDamage(60_000) ?? '', /^ct 101 runs with a failed sync-data\.service since the run restarted it/);
 });
