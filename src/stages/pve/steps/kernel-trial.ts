@@ -125,14 +125,15 @@ async function endTrial(node: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
   await clearOneShotBootEntry(shell, change.by);
   const pin = await readPinDuringTrial(shell, change);
-  if (pin.owner === 'administrator')
+  if (pin.owner !== 'administrator') await unpinKernel(shell, change.by);
+  // A rollback relies on that pin. Advice to remove it would bring the rejected kernel back.
+  else if (context.state().rollback?.to !== pin.kernel)
     await context.record({
       type: 'warned',
       subject: node,
       headline: `${node} will not boot its newest kernel: someone pinned ${pin.kernel} during the run, and that pin was kept`,
       advice: formatRevertCommand(change),
     });
-  else await unpinKernel(shell, change.by);
   await context.record({ type: 'change.reverted', change });
 }
 

@@ -135,7 +135,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
   // The probe throws while the node is down. The engine keeps retrying it until the step times out.
-  probe: async ({ node, expectedKernel, by }, { bootId }, context) => {
+  probe: async ({ node, expectedKernel, by, trial }, { bootId }, context) => {
     const shell = getHostShell(context, node);
     const boot = await runQuery(shell, kernelBootIdQuery);
     const now = by === 'soft' && isSameBootIgnoringSoftReboots(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
@@ -157,8 +157,9 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       await warnAboutSurvivingProcesses(node, upFor.value.programsS, context);
       return { yes: true, kernel: running, detail: `soft reboot, still on kernel ${running}` };
     }
-    const trial = findActiveKernelTrialBoot(node, context);
-    if (trial !== undefined && running === trial.before) throw buildOldKernelBootedPauseError(node, running, trial);
+    // A rollback may have inherited an open trial, and then reboots into the trial's fallback on purpose.
+    const isOnTrial = trial !== undefined && findActiveKernelTrialBoot(node, context) !== undefined;
+    if (isOnTrial && running === trial.before) throw buildOldKernelBootedPauseError(node, running, trial);
     if (expectedKernel !== undefined && running !== expectedKernel) {
       // An administrator may have pinned the old kernel because the new one did not boot. A pin on the running kernel must have been set
       // during this reboot, because otherwise that kernel would have been `expectedKernel`.
