@@ -7,6 +7,7 @@
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { isAtOrAfter } from '../../../model/time/age.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { closeChange, end, identifyGuest, recordChange, type FailedJob, type GuestAction, type GuestDecision } from './actions.ts';
 import { deriveGuestState, findGuestChange } from './guest-state.ts';
@@ -57,8 +58,19 @@ function decideRequest(goal: PowerGoal, situation: Situation): readonly GuestAct
     case 'running':
       return isStopped(goal.guest, situation) ? [startJob(goal.guest, 'start', situation)] : [];
     case 'restarted':
-      return [recordChange(buildStoppedChange(goal.guest)), startJob(goal.guest, 'restart', situation)];
+      return isRestartUnderWay(goal.guest, goal.sinceMs, situation)
+        ? []
+        : [recordChange(buildStoppedChange(goal.guest)), startJob(goal.guest, 'restart', situation)];
   }
+}
+
+/** A resumed step only follows its earlier request. Another one would stop a guest again that has just come back. */
+function isRestartUnderWay(guest: NamedGuest, sinceMs: number, situation: Situation): boolean {
+  const state = deriveGuestState(situation, guest.vmid);
+  if (state.state !== 'stopping' || !isAtOrAfter(situation.timeline, state.requestedAtMs, sinceMs)) return false;
+  const job = getJob(guest, situation);
+  // A restart that has succeeded and left the guest stopped is over, and nothing else would start the guest.
+  return job.kind === 'succeeded' ? !isStopped(guest, situation) : job.kind !== 'absent';
 }
 
 export function buildStoppedChange(guest: NamedGuest): Extract<TemporaryGuestChange, { kind: 'guest-stopped' }> {

@@ -29,12 +29,13 @@ export async function decideAndPerform(decide: (situation: Situation) => readonl
 /**
  * Makes the request of a step that stops, restarts or starts guests where they are.
  *
- * @param confirm - The last check, which runs after the guests have been observed.
+ * @param confirm - The last check, which runs after the guests have been observed, and only if there is something to request.
  */
 export async function requestPowerGoal(goal: PowerGoal, context: RunContext, confirm?: () => Promise<void>): Promise<void> {
   const round = await beginPowerRound(goal, createSession(context));
-  await confirm?.();
-  await runRound({ ...goal, phase: 'request' }, round);
+  const { actions } = await evaluate((situation) => decideGuestActions({ ...goal, phase: 'request' }, situation), round);
+  if (actions.length > 0) await confirm?.();
+  for (const action of actions) await performGuestAction(action, round);
 }
 
 /** The status of a server's consumers is read in parallel, because each query takes a second. */

@@ -8,6 +8,7 @@ import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { buildRecoveryTargets, toMachineBaseline } from '../../../engine/safety/baselines.ts';
 import { waitForRecovery } from '../../../engine/safety/recovery-gate.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { listConfiguredProbes } from '../../../engine/safety/health-probes.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
@@ -53,7 +54,9 @@ export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> =
     ];
   },
   run: async (step, { needsRestart }, context) => {
-    if (needsRestart && !isCanaryAccepted(step, context)) await requestPowerGoal(buildGoal(step, context), context);
+    if (!needsRestart || isCanaryAccepted(step, context)) return;
+    // The executor ignores windows and alerts for a resumed step that is still waiting, but a canary that has failed is restarted again.
+    await requestPowerGoal(buildGoal(step, context), context, () => confirmStepAllowed(step, context));
   },
   probe: async (step, { needsRestart }, context) => {
     if (isCanaryAccepted(step, context)) return { yes: true, detail: `accepted without a working ${step.canary.title}` };

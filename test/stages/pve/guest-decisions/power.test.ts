@@ -180,9 +180,25 @@ const notYet = 'undisturbed: the machine has not restarted yet';
 const stillRunning = 'waiting, undisturbed: the guest was asked to shut down but is still running';
 const lateStart = [`start 101 as ${lateUnit}`, 'waiting: the guest was slow to shut down and is now being started again'];
 const removedLate = (result: string): string => `remove ${result} ${lateUnit} on pve1`;
+const resumed = { phase: 'request', journal: [changed(4, 'guest-stopped', 101)], guests: up } as const;
+const restartRequest = [recorded, `restart 101 as ${vmUnit}`, 'reached'] as const;
 
 testGoal({ goal: 'restarted', guest: vm, sinceMs: minutesAgo(5) }, [
   ['journals a restart before it asks for it', { phase: 'request', guests: up }, recorded, `restart 101 as ${vmUnit}`, 'reached'],
+  ['only follows its own restart that is running', { ...resumed, jobs: { [vmUnit]: working } }, 'reached'],
+  ['only follows its own restart that has timed out', { ...resumed, jobs: { [vmUnit]: timeout } }, 'reached'],
+  ['only follows its own restart that has succeeded', { ...resumed, jobs: { [vmUnit]: succeeded } }, 'reached'],
+  ['asks again for a restart that never began', resumed, ...restartRequest],
+  [
+    'asks again for a restart that left the guest stopped',
+    { ...resumed, guests: stopped, jobs: { [vmUnit]: succeeded } },
+    ...restartRequest,
+  ],
+  [
+    'does not take the request of an earlier step for its own',
+    { ...resumed, journal: [changed(30, 'guest-stopped', 101)], jobs: { [vmUnit]: timeout } },
+    ...restartRequest,
+  ],
   ['waits for a restart', { journal, jobs: { [vmUnit]: working } }, 'waiting, undisturbed: pve1 is restarting the guest'],
   ['repeats a restart that never began', { journal, guests: up }, `request-again, ${notYet}`],
   ['does not repeat a restart that has succeeded', { journal, guests: up, jobs: { [vmUnit]: succeeded } }, `waiting, ${notYet}`],
