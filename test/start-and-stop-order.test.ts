@@ -33,3 +33,19 @@ test('a startup delay holds back the guests of a later order, and the higher VMI
   ] as const)
     assert.ok(waitedS >= delayS && waitedS < delayS + 20, `waited ${waitedS} s instead of ${delayS} s`);
 });
+
+test('a guest keeps running if the two that are asked before it refuse to shut down', async () => {
+  await runInlineScenario(`
+intent: No guest must be stopped for a reboot that two others prevent
+world: three-nodes
+due: [pve2]
+guests:
+  112: { name: files, on: pve2 }
+  113: { name: wiki, on: pve2 }
+config: { guests: { default: shutdown } }
+do:
+  - { when: start, guest: 113, does: ignores-shutdown }
+  - { when: start, guest: 112, does: ignores-shutdown }
+expect: { run: paused, guests: { each: { running: true, interruptions: 0 } } }
+`);
+});

@@ -30,7 +30,7 @@ import { findGuestAbandonedByHa, findHaContainerStuckStopped, findHaGuestInError
 import { continueOfflineMoves, listGuestsDownMidMove, type GuestMidMove } from './offline-move.ts';
 import { findStorageServer } from './open-shutdown.ts';
 import { getAttempts, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
-import { isGuestReadyToEvacuate, sortGuestsByMemoryDescending, sortShutdownsByVmid } from './start-order.ts';
+import { isGuestReadyToEvacuate, omitShutdownsBehindRefusal, sortGuestsByMemoryDescending, sortShutdownsByVmid } from './start-order.ts';
 
 export function decideEvacuation(step: DrainStep, situation: Situation): GuestDecision {
   const { node } = step;
@@ -111,7 +111,7 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const waitsForCapacity = capacityMoves.length > 0 || operations.some(({ from, to }) => from !== to && from !== node && to !== node);
   const autostart = queued.length > 0 ? describeStartingConsumers(node, situation) : undefined;
   const ready = hasFreeSlot && !waitsForCapacity && autostart === undefined ? sortShutdownsByVmid(queued, cluster, config) : [];
-  const departure = decideFirst(ready, (guest) =>
+  const departure = decideFirst(omitShutdownsBehindRefusal(ready, remaining, cluster, situation), (guest) =>
     isGuestReadyToEvacuate(guest, remaining, cluster, config) ? decideDeparture(guest, queued, node, cluster, situation) : undefined,
   );
   if (departure !== undefined) return departure;

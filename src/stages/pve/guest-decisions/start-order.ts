@@ -13,7 +13,7 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { measureAge } from '../../../model/time/age.ts';
-import type { Situation } from './situation.ts';
+import { getAttempts, type Situation } from './situation.ts';
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {
   const getBytes = (guest: GuestFacts): number => valueOrDefault(getRequiredMemoryBytes(guest), Infinity);
@@ -67,6 +67,26 @@ export function isGuestReadyToEvacuate(
     const method = chooseEvacuationMethod(other, cluster, config);
     return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other));
   });
+}
+
+/**
+ * Leaves out the guests that have not been asked to shut down yet, while one that was asked has failed to. The drain will probably end in a
+ * pause, so stopping them would be needless. Proxmox VE's `stopall` also reuses a worker only once its guest is down.
+ *
+ * @param remaining All guests that still run on the node.
+ */
+export function omitShutdownsBehindRefusal(
+  queued: readonly GuestFacts[],
+  remaining: readonly GuestFacts[],
+  cluster: ClusterState,
+  situation: Situation,
+): readonly GuestFacts[] {
+  const { config } = situation;
+  const isShutDown = (guest: GuestFacts): boolean => chooseEvacuationMethod(guest, cluster, config) === 'shutdown';
+  const hasRefused = ({ vmid }: GuestFacts): boolean => getAttempts(situation, vmid).failures.some(({ how }) => how === 'shutdown');
+  // A guest whose next attempt waits for other guests must not hold those back.
+  const isInDoubt = remaining.some((guest) => hasRefused(guest) && isGuestReadyToEvacuate(guest, remaining, cluster, config));
+  return isInDoubt ? queued.filter((guest) => hasRefused(guest) || !isShutDown(guest)) : queued;
 }
 
 /**
