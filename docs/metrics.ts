@@ -28,6 +28,7 @@ const machine: Required<MachineMetrics> = {
   security: 1,
   restartDue: true,
   restartLeft: true,
+  awaitsNextRestart: true,
   version: '1',
   startedAtMs: 1,
   expires: [{ name: 'nas.home.arpa', atMs: 1 }],

@@ -10,6 +10,7 @@ import type { Finding } from '../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import type { TemporaryChange } from '../model/run/temporary-change.ts';
 import type { PauseError, PauseCode } from '../model/run/pause.ts';
+import type { RestartNeed } from '../model/restart-need.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import type { SkippedMachine, MachinePlan, Plan } from '../model/plan/plan.ts';
 import type { InspectedSystem } from '../model/plan/planning-record.ts';
@@ -181,8 +182,8 @@ export interface MachinePatchStage {
   admitResumedTurn?(machinePlan: MachinePlan, context: RunContext): Promise<void>;
   /** Registers in `context.hosts` how the step's machine is reached now. A process knows that only of the machines that it has worked on. */
   locateMachine?(step: MachineStep, context: RunContext): Promise<void>;
-  /** Returns the reasons why the step's machine needs a restart after its upgrade, or an empty list if it needs none. */
-  readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
+  /** Returns whether and why the step's machine needs a restart after its upgrade. */
+  readRestartNeed?(step: MachineStep, context: RunContext): Promise<RestartNeed>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(
     step: MachineStep,

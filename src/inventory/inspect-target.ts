@@ -38,6 +38,7 @@ import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { findRestartBlocker } from '../stages/os-patching/plan-machine.ts';
 import { isProxmoxVeRepository } from '../stages/pve/checks/nodes/repositories.ts';
 import { findPresentCeph } from '../stages/pve/discovery/node-selectors.ts';
+import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../engine/cves/unused-fixes.ts';
 import { formatManualRestartAdvice, formatNodeRebootCommand, listRestartReasons } from '../model/restart-need.ts';
 import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
@@ -111,9 +112,9 @@ async function inspectNode(
     ...(outdatedCeph.length === 0 ? [] : [`old Ceph code in ${formatCephDaemons(outdatedCeph)}`]),
   ];
   const { upgrade } = getNodeSettings(runtime.config, node.name);
-  // No run reboots a node for unused security fixes alone.
+  const awaitsNextReboot = systemReasons.length === 0 && !rebootsNodeForFixes(runtime.config, node.name);
   const manualReboot =
-    findRebootRemedy(node.name, cluster, runtime.config) ?? (systemReasons.length === 0 ? formatNodeRebootCommand(node.name) : undefined);
+    findRebootRemedy(node.name, cluster, runtime.config) ?? (awaitsNextReboot ? formatNodeRebootCommand(node.name) : undefined);
   const reasons = listRestartReasons(
     systemReasons,
     await readUnusedSecurityFixes(hostShell, runtime.ports.store, trackPendingUpdates(pending.value.changes)),
@@ -188,7 +189,7 @@ async function inspectGuestOrMachine(
     listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
     heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),
     restartReasons: observed.restart,
-    ...(findRestartBlocker(machine) === undefined
+    ...(findRestartBlocker(machine) === undefined && observed.awaitsNextRestart !== true
       ? {}
       : describeManualRestart(observed.restart, formatManualRestartAdvice(machine.title, machine.guest))),
     ...omitUndefined({ rejectedVersions: rejected.value }),
@@ -244,7 +245,9 @@ function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): Update
 function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection, row: InventoryRow): InspectedTarget['patchStatus'] {
   const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
   const restartLeft = row.skipReason !== undefined || findRestartBlocker(machine) !== undefined;
-  return due && { machine: machine.title, ...due, restartLeft };
+  return (
+    due && { machine: machine.title, ...due, restartLeft, ...omitUndefined({ awaitsNextRestart: inspection.observed?.awaitsNextRestart }) }
+  );
 }
 
 /**

@@ -27,7 +27,9 @@ import type { Runtime } from '../engine/runtime.ts';
 import { findUnverifiedDrainedNode } from '../engine/journal/drained-node.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
-import { listAllRebootReasons, listNonKernelRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
+import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
+import { isRestartOnlyForFixes } from '../model/restart-need.ts';
+import { listAllRebootReasons, listCurrentRebootReasons, listNonKernelRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
 import { findForeignDrainLock } from '../model/run/lost-drain.ts';
 import { getRunOutcome, markIfInterrupted } from '../engine/journal/outcome.ts';
 import type { RunOutcome } from '../model/run/outcome.ts';
@@ -49,7 +51,10 @@ export function addClusterStateToMetricsHistory(
     const { rebootDueSinceMs, securitySinceMs, ...rest } = before.nodes[node.name] ?? {};
     const { rebootDue, security } = buildNodeMetrics(node);
     const startTimes = {
-      rebootDueSinceMs: getStartTime(rebootDue && isRebootPending({ node: node.name, rebootDue }), rebootDueSinceMs),
+      rebootDueSinceMs: getStartTime(
+        rebootDue && isRebootPending({ node: node.name, rebootDue }) && !needsRebootOnlyForFixes(node),
+        rebootDueSinceMs,
+      ),
       securitySinceMs: getStartTime(security === undefined ? undefined : security > 0, securitySinceMs),
     };
     return [node.name, { ...rest, ...omitUndefined(startTimes) }];
@@ -137,7 +142,8 @@ export function buildMetrics(
       const node = cluster?.nodes.find((candidate) => candidate.name === name);
       const { publishedAtMs, ...stored } = history.nodes[name] ?? {};
       const metrics = node === undefined ? { node: name } : buildNodeMetrics(node);
-      const rebootLeft = forecast && metrics.rebootDue && isRebootPending(metrics) && !forecast.reboots.includes(name);
+      const rebootLeft =
+        forecast && metrics.rebootDue && isRebootPending(metrics) && ![...forecast.reboots, ...forecast.awaitNextReboot].includes(name);
       return { ...metrics, ...omitUndefined({ ...stored, rebootLeft }) };
     }),
   };
@@ -154,11 +160,14 @@ export interface NextRunForecast {
   readonly isScheduled: boolean;
   /** The nodes that the next run will reboot. */
   readonly reboots: readonly string[];
+  /** The nodes whose unused security fixes are meant to wait for their next reboot. */
+  readonly awaitNextReboot: readonly string[];
   /** Returns whether patching the nodes restarts this guest. */
   readonly restartsWithNodes: (guest: string) => boolean;
 }
 
-function isRestartLeft({ machine, restartLeft }: MachinePatchStatus, forecast: NextRunForecast | undefined): boolean {
+function isRestartLeft({ machine, restartLeft, awaitsNextRestart }: MachinePatchStatus, forecast: NextRunForecast | undefined): boolean {
+  if (awaitsNextRestart === true) return false;
   return forecast?.isScheduled === false || (restartLeft === true && forecast?.restartsWithNodes(machine) !== true);
 }
 
@@ -174,12 +183,19 @@ export function forecastNextRun(
   return {
     isScheduled,
     reboots: isRebootDue ? getNodePlans().flatMap(({ node, rebootReasons }) => (rebootReasons.length > 0 ? [node] : [])) : [],
+    awaitNextReboot: clusterState.nodes.flatMap((node) =>
+      needsRebootOnlyForFixes(node) && !rebootsNodeForFixes(config, node.name) ? [node.name] : [],
+    ),
     restartsWithNodes: (guest) => getNodePlans().some((plan) => listDisruptedGuests(plan).some(({ title }) => title === guest)),
   };
 }
 
 function isRebootPending({ rebootDue }: NodeMetrics): boolean {
   return rebootDue !== undefined && (rebootDue.kernel || rebootDue.system);
+}
+
+function needsRebootOnlyForFixes({ host }: NodeFacts): boolean {
+  return host.answered && isRestartOnlyForFixes(listCurrentRebootReasons(host.facts), host.facts.unusedFixes);
 }
 
 function getClusterLabel(clusterState: ClusterState | undefined, lastRun: RunState | undefined): string {

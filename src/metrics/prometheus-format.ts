@@ -106,8 +106,10 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       rebootDue === undefined ? [] : rebootReasons.map((reason) => [rebootDue[reason] ? 1 : 0, { node, reason }] as const),
     ),
   );
-  perNode('reboot_due_since_timestamp_seconds', 'When the node was first seen to need a reboot.', ({ rebootDueSinceMs }) =>
-    toSeconds(rebootDueSinceMs),
+  perNode(
+    'reboot_due_since_timestamp_seconds',
+    'When the node was first seen to need a reboot, other than for an unused security fix.',
+    ({ rebootDueSinceMs }) => toSeconds(rebootDueSinceMs),
   );
   perNode('packages_pending', 'Packages that an upgrade would change.', ({ packages }) => packages);
   perNode('security_packages_pending', 'Pending packages that come from a security repository.', ({ security }) => security);
@@ -150,10 +152,14 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       expires.map(({ name, atMs }) => [toSeconds(atMs), { stage, machine, name }] as const),
     ),
   );
-  gauge('reboot_unplanned', 'Whether a reboot is needed that no scheduled run will perform.', [
-    ...nodes.map(({ node, rebootLeft }) => [toFlag(rebootLeft), { stage: 'pve', machine: node }] as const),
-    ...machines.map(({ machine, stage, restartLeft }) => [toFlag(restartLeft), { stage, machine }] as const),
-  ]);
+  gauge(
+    'reboot_unplanned',
+    'Whether a reboot is needed that no scheduled run will perform. A security fix that is meant to wait does not count.',
+    [
+      ...nodes.map(({ node, rebootLeft }) => [toFlag(rebootLeft), { stage: 'pve', machine: node }] as const),
+      ...machines.map(({ machine, stage, restartLeft }) => [toFlag(restartLeft), { stage, machine }] as const),
+    ],
+  );
   gauge(
     'machine_info',
     'The firmware version of the network device.',

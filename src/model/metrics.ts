@@ -46,6 +46,8 @@ export interface MachinePatchStatus {
   readonly restartDue?: boolean;
   /** True if the machine needs a restart that proxroll will not perform, because the machine is skipped or must not be restarted. */
   readonly restartLeft?: boolean;
+  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
+  readonly awaitsNextRestart?: true;
   readonly version?: string;
   readonly startedAtMs?: number;
   /** If the entry describes a TLS certificate, this lists each host name with the expiry time that clients see under that name. */

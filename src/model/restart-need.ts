@@ -1,5 +1,6 @@
 /** The one definition of "needs a restart", which plans, runs, the inventory and the metrics share, and the commands that end it. */
 import { getGuestCliTool, type GuestKind } from './guests/guest.ts';
+import { stripArchitecture, type PackageChange } from './packages/package-set.ts';
 import { knownValue, mapQueryResult, type QueryResult } from './query-result.ts';
 import { formatShortList } from './text/format.ts';
 
@@ -21,6 +22,24 @@ export function listRestartReasons(
           `the security ${names.length === 1 ? 'fix' : 'fixes'} for ${formatShortList(names)} ${names.length === 1 ? 'is' : 'are'} not in use`,
         ],
   );
+}
+
+export interface RestartNeed {
+  /** The list is empty if the machine needs no restart. */
+  readonly reasons: readonly string[];
+  /** True if the only reasons are security fixes, and `restart_for_fixes` lets them wait. */
+  readonly isDeferred: boolean;
+}
+
+/** Returns whether unused security fixes are the only reason for a restart. The parameters are those of `listRestartReasons`. */
+export function isRestartOnlyForFixes(systemReasons: readonly string[], unusedFixes: QueryResult<readonly string[]> | undefined): boolean {
+  return systemReasons.length === 0 && unusedFixes?.known === true && unusedFixes.value.length > 0;
+}
+
+/** Keeps the unused fixes that came with these packages. A fix that is left to wait is reported only by the turn that installs it. */
+export function selectInstalledFixes(unusedFixes: readonly string[], installed: readonly PackageChange[]): readonly string[] {
+  const names = new Set(installed.map(({ name }) => stripArchitecture(name)));
+  return unusedFixes.filter((name) => names.has(name));
 }
 
 export function formatNodeRebootCommand(node: string): string {

@@ -384,7 +384,9 @@ function buildResumedRebootMessage(state: RunState, atMs: number): NotificationM
 /** Names the machines that were skipped without failing, for example because they were on hold or unreachable. */
 function summarizeSkipped(state: RunState): readonly string[] {
   if (state.manualNode !== undefined) return [];
-  const names = listMachineOutcomes(state).flatMap(({ name, outcome }) => (outcome === 'skipped' ? [name] : []));
+  const waiting =
+    state.plan?.skippedMachines.flatMap(({ subject, awaitsNextRestart }) => (awaitsNextRestart === true ? [subject] : [])) ?? [];
+  const names = listMachineOutcomes(state).flatMap(({ name, outcome }) => (outcome === 'skipped' && !waiting.includes(name) ? [name] : []));
   return names.length === 0 ? [] : [`${names.length > 2 ? names.length : formatList(names)} skipped`];
 }
 

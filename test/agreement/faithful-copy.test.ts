@@ -1,8 +1,9 @@
 /** `npm run agreement -- COUNT --property faithful-copy` tries more clusters. With `ALL_WORLDS=1`, this file copies the worlds of all scenarios. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getTrackedFixesPath } from '../../src/engine/cves/unused-fixes.ts';
 import { readSite } from '../sites/sites.ts';
-import { generateRandomCluster, type TestCluster } from './clusters.ts';
+import { generateRandomCluster, openCluster, type TestCluster } from './clusters.ts';
 import { compareRehearsalWithRun } from './faithful-copy/property.ts';
 import { withRealValues } from './faithful-copy/real-values.ts';
 import { listUndeclaredDifferences, listScenarioNames, readScenarioCluster, compareWithCopy } from './faithful-copy/scenario-worlds.ts';
@@ -43,4 +44,16 @@ for (const name of unusualWorlds)
 test('the copies of a sample of the scenario worlds agree with them, or say that they differ', async () => {
   for (const name of listScenarioNames().filter((_name, index) => process.env['ALL_WORLDS'] === '1' || index % 40 === 0))
     assert.deepEqual(listUndeclaredDifferences(await compareWithCopy(readScenarioCluster(name))), [], name);
+});
+
+test('a copy has the reboot that an unused security fix causes', async () => {
+  const pve2 = { installed: { 'openssh-server': '2' }, installedAfterBoot: ['openssh-server'] };
+  const stateFiles = { [getTrackedFixesPath('pve2')]: '[{ "name": "openssh-server", "version": "2" }]' };
+  const world = { name: 'prod', nodes: { pve1: {}, pve2, pve3: {} }, stateFiles };
+  const cluster = { name: 'unused fix', world, ownNode: 'pve1', config: 'restart_for_fixes: all' };
+  const program = await openCluster(cluster);
+  for (const [path, text] of Object.entries(stateFiles)) program.disk.files.set(path, text);
+  assert.match((await program.calls(['plan'])).out, /reboot: the security fix for openssh-server is not in use/);
+  const { disagreements, declared } = await compareWithCopy(cluster);
+  assert.deepEqual([...disagreements, ...declared], []);
 });

@@ -128,7 +128,7 @@ test('exports a required reboot of another machine that is skipped or has no tim
           version: '1',
           machines,
           isExecuting: false,
-          nextRun: { isScheduled, reboots: [], restartsWithNodes: () => false },
+          nextRun: { isScheduled, reboots: [], awaitNextReboot: [], restartsWithNodes: () => false },
         }),
       )
     ).flatMap((line) => /^proxroll_reboot_unplanned\{.*machine="ct (\d+) .*\} 1$/.exec(line)?.[1] ?? []);

@@ -35,7 +35,7 @@ function runSearch(process: SimProcess): number {
   const kernels = [...installed.keys()].filter((name) => kernelPackagePattern.test(name));
   const missing = process.argv.slice(2).filter((pattern) => {
     const [, file = ''] = /^(?:\*\/systemd\/system|\/usr\/bin)\/(.+)$/.exec(pattern) ?? [];
-    const [, library] = /^\*\/(lib.+)\.so\*$/.exec(pattern) ?? [];
+    const [, library] = /^\*\/(.+)\.so\*$/.exec(pattern) ?? [];
     const owner = library ?? file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
     const found = pattern.startsWith('/boot/vmlinu')
       ? kernels.map((name) => `${name}: /boot/vmlinuz-${name.replace(/^(linux-image|(proxmox|pve)-kernel)-/, '')}`)

@@ -79,9 +79,10 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
 
 /** Every library that was upgraded since the last boot is still in use by some process. */
 function printReplacedLibraries(process: SimProcess): number {
-  const { apt, bootedAtMs } = process.node;
+  const { apt, bootedAtMs, spec } = process.node;
   for (const [name, atMs] of apt.installedAtMs)
-    if (/^(lib|systemd$|dbus$)/.test(name) && atMs > bootedAtMs) process.out(`/usr/lib/${name}.so.1`);
+    if ((/^(lib|systemd$|dbus$)/.test(name) || spec.installedAfterBoot?.includes(name) === true) && atMs > bootedAtMs)
+      process.out(`/usr/lib/${name}.so.1`);
   return 0;
 }
 

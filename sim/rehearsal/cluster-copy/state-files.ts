@@ -1,5 +1,6 @@
-/** Copies what earlier runs have stored and what the checks read again: rejected versions, failed kernels and the waits for new ones. */
+/** Copies what earlier runs have stored and what the checks read again: rejected versions, unused fixes, failed kernels and the waits for new ones. */
 import type { Config } from '../../../src/config/schema.ts';
+import { getTrackedFixesPath } from '../../../src/engine/cves/unused-fixes.ts';
 import type { LeadNodeReference } from '../../../src/gates/lead-node-health.ts';
 import type { LeadNodeRecord } from '../../../src/gates/lead-node.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
@@ -22,17 +23,42 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
   const trials: readonly StateFile[] =
     updateTrials === undefined ? [] : [[updateTrialsPath, updateTrials.known ? copyTrials(updateTrials.value, cluster) : {}]];
   const records = [...trials, ...buildLeadNodeFiles(cluster, config)];
-  const files = [...records, ...buildFirstSeenFiles(cluster, config)];
+  const files = [...records, ...buildFirstSeenFiles(cluster, config), ...buildTrackedFixFiles(cluster)];
   // These records refer to the boot in which a kernel was tried.
+  const getBoots = (name: string) =>
+    records.length === 0 ? {} : { ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) };
   const nodes = Object.entries(world.nodes).map(
-    ([name, spec]) => [name, { ...spec, ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) }] as const,
+    ([name, spec]) => [name, { ...addUnusedFixes(spec, listUnusedFixes(cluster, name)), ...getBoots(name) }] as const,
   );
   return {
     ...world,
-    ...(records.length === 0 ? {} : { nodes: Object.fromEntries(nodes) }),
+    nodes: Object.fromEntries(nodes),
     ...buildRejectionSpecs(cluster),
     ...(files.length === 0 ? {} : { stateFiles: Object.fromEntries(files.map(([path, content]) => [path, JSON.stringify(content)])) }),
   };
+}
+
+function listUnusedFixes(cluster: ClusterState, node: string): readonly string[] {
+  const fixes = findHostFacts(cluster, node)?.unusedFixes;
+  return fixes?.known === true ? fixes.value : [];
+}
+
+function addUnusedFixes(spec: NodeSpec, names: readonly string[]): NodeSpec {
+  if (names.length === 0) return spec;
+  const versions = names.map((name) => [name, spec.pending?.find((update) => update.name === name)?.from ?? '1'] as const);
+  return {
+    ...spec,
+    installed: { ...Object.fromEntries(versions), ...spec.installed },
+    installedAfterBoot: [...new Set([...(spec.installedAfterBoot ?? []), ...names])],
+  };
+}
+
+/** The version of a fix is not copied, so the record has one that every installed version includes. */
+function buildTrackedFixFiles(cluster: ClusterState): readonly StateFile[] {
+  return cluster.nodes.flatMap(({ name: node }): readonly StateFile[] => {
+    const fixes = listUnusedFixes(cluster, node).map((name) => ({ name, version: '0' }));
+    return fixes.length === 0 ? [] : [[getTrackedFixesPath(node), fixes]];
+  });
 }
 
 function getCrashedBoots({ bootFindings }: ClusterState, node: string): Pick<NodeSpec, 'crashedBoots'> {

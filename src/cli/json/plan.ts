@@ -136,6 +136,7 @@ export const skippedMachines = list(
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],
+      awaitsNextRestart: [flag, 'True if nothing remains but security fixes that are meant to wait for its next restart.'],
       onlyNeedsRestart: [flag, 'True if it only needs a restart, which proxroll may not perform.'],
     }),
   ),

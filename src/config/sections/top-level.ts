@@ -130,6 +130,11 @@ export const keysSchema = z.strictObject({
     'when-needed',
     'When a node reboots. `when-needed`: if the upgrade only takes effect with a reboot, or one is already due. `always`: after every upgrade. `never`: not at all; the report says which reboots are due. `proxroll run --reboot-only` reboots every node once, except those with their own `never` under `nodes`, and installs nothing. Guests and other machines have their own `reboot` setting.',
   ),
+  restart_for_fixes: enumKey(
+    ['none', 'guests', 'all'],
+    'guests',
+    'Who is restarted only because a security fix is installed but not in use. `guests`: the guests and other machines that proxroll patches. `all`: nodes too. `none`: nobody, unless you run `proxroll run --reboot-only`. This setting enrols no machine, and `reboot: never` takes precedence. A fix that waits for the next restart is reported by the run that installs it, and stays visible in `proxroll updates`.',
+  ),
   reboot_by: enumKey(
     rebootMethods,
     'normal',

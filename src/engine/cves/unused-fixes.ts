@@ -61,14 +61,14 @@ export async function trackSecurityFixes(store: StateStore, machine: string, fou
   await writeTrackedFixes(store, machine, stored, addSecurityFixes(stored, found));
 }
 
-function getPath(machine: string): string {
+export function getTrackedFixesPath(machine: string): string {
   return `security-fixes/${getMachineFileName(machine)}`;
 }
 
 /** A damaged file counts as empty. The changelog cache and the inventory then bring back the fixes that name a CVE. */
 async function readTrackedFixes(store: StateStore, machine: string): Promise<readonly SecurityFix[]> {
   try {
-    const text = await store.read(getPath(machine));
+    const text = await store.read(getTrackedFixesPath(machine));
     return text === undefined ? [] : (fileSchema.safeParse(JSON.parse(text)).data ?? []);
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof FileTooLargeError) return [];
@@ -83,5 +83,5 @@ async function writeTrackedFixes(
   fixes: readonly SecurityFix[],
 ): Promise<void> {
   const text = JSON.stringify(omitSupersededFixes(fixes));
-  if (text !== JSON.stringify(stored)) await ignoreDiskFullError(store.write(getPath(machine), `${text}\n`));
+  if (text !== JSON.stringify(stored)) await ignoreDiskFullError(store.write(getTrackedFixesPath(machine), `${text}\n`));
 }

@@ -191,7 +191,7 @@ async function planMachines(
   const { config } = runtime;
   const isForOneNode = config.manualNode !== undefined || config.rollback !== undefined;
   // A run that only reboots leaves out the stages that cannot tell whether a restart is due.
-  const later = runtime.stages.later.filter((stage) => config.upgrade !== 'none' || stage.readRestartReasons !== undefined);
+  const later = runtime.stages.later.filter((stage) => config.upgrade !== 'none' || stage.readRestartNeed !== undefined);
   const selected = { ...runtime, stages: { ...runtime.stages, later } };
   const planned =
     isLimitedToNodes(runtime, only) || isForOneNode ? [] : await queryAllNonNodeStages(selected, (stage) => stage.plan(runtime, cluster));
@@ -316,7 +316,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
     left: [
       ...temporaryChanges.map(formatUnrevertedChange),
       ...listSkippedMachines(context.state())
-        .filter((entry) => !isSkippedAsUpToDate(entry))
+        .filter((entry) => !isSkippedAsUpToDate(entry) && entry.awaitsNextRestart !== true)
         .map((entry) => `${entry.subject}: ${entry.why}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),

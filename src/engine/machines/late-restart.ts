@@ -2,10 +2,11 @@
  * Handles machines whose need for a restart only becomes known after the upgrade, for example because a package script requests a reboot
  * or a process keeps the old code of a security fix.
  */
+import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import { admitLateRestart } from '../../gates/plan-revision.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { formatManualRestartAdvice, formatStageRestartCommand } from '../../model/restart-need.ts';
+import { formatManualRestartAdvice, formatStageRestartCommand, type RestartNeed } from '../../model/restart-need.ts';
 import { getAdmittedPlan } from '../planning/admit-revision.ts';
 import type { RunContext } from '../run-context.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
@@ -27,19 +28,27 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const isForbidden = isRestartForbidden(machinePlan, context);
   if (rest.some((step) => isRestartStep(step) && getStepStatus(step, state) === 'waiting')) {
     // Releases up to 0.5.0 added the step without asking the admission gate.
-    if (isForbidden || !isRestartAdmitted(node, context))
+    if (isForbidden || !isRestartAdmitted(node, context) || (await isPlannedRestartDeferred(machinePlan, stage, context)))
       await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest.filter((step) => !isRestartStep(step)) });
     return false;
   }
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
   if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return false;
-  const reasons = await readReasons(machinePlan, stage, context);
+  const need = await readNeed(machinePlan, stage, context);
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
-  if ('why' in reasons) return false;
+  if ('why' in need) return false;
+  const { reasons, isDeferred } = need;
   if (reasons.length === 0) return true;
-  if (isRestartAdmitted(node, context))
+  if (!isDeferred && isRestartAdmitted(node, context))
     await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });
   return false;
+}
+
+/** `restart_for_fixes` may have changed during a pause. */
+async function isPlannedRestartDeferred(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
+  if (restartsGuestsForFixes(context.runtime.config)) return false;
+  const need = await readNeed(machinePlan, stage, context);
+  return !('why' in need) && need.isDeferred;
 }
 
 /** A refusal does not pause the run, because the machine is in service and must still be verified while it can be rolled back. */
@@ -53,10 +62,12 @@ export async function listPendingRestartNotes(
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly string[]> {
-  const reasons = await readReasons(machinePlan, stage, context);
-  if ('why' in reasons) return [`cannot determine whether it needs a restart: ${reasons.why}; next: proxroll plan`];
+  const need = await readNeed(machinePlan, stage, context);
+  if ('why' in need) return [`cannot determine whether it needs a restart: ${need.why}; next: proxroll plan`];
+  const { reasons, isDeferred } = need;
   if (reasons.length === 0) return [];
-  const obstacle = isRestartUnannounced(machinePlan, context) ? ' but the plan did not announce it' : '';
+  const unannounced = isRestartUnannounced(machinePlan, context) ? ' but the plan did not announce it' : '';
+  const obstacle = isDeferred ? ' but restart_for_fixes is set to none' : unannounced;
   return [`a restart is due (${reasons.join('; ')})${obstacle}; next: ${formatRestartAdvice(machinePlan, context)}`];
 }
 
@@ -82,6 +93,7 @@ function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): str
   return formatManualRestartAdvice(node, through && { ...through, node: through.node.name });
 }
 
-function readReasons({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext) {
-  return runOrReturnSkipReason(node, context.runtime, () => (step === undefined ? [] : (stage.readRestartReasons?.(step, context) ?? [])));
+function readNeed({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext) {
+  const none: RestartNeed = { reasons: [], isDeferred: false };
+  return runOrReturnSkipReason(node, context.runtime, () => (step === undefined ? none : (stage.readRestartNeed?.(step, context) ?? none)));
 }

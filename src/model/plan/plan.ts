@@ -197,6 +197,8 @@ export interface SkipReason {
   readonly hasSkippedUpdates?: true;
   /** True if the guest or machine needs nothing but a restart, which proxroll may not perform. */
   readonly onlyNeedsRestart?: true;
+  /** True if nothing remains but security fixes that are meant to wait for the machine's next restart. A run does not warn about that. */
+  readonly awaitsNextRestart?: true;
 }
 
 export const nodeUpToDateReason = 'nothing pending, no reboot due';

@@ -206,7 +206,9 @@ export const createAptUpgradeHandler = (
 
 function isRestartCertain(machine: string, context: RunContext): boolean {
   const { nodePlans = [], machines = [] } = context.state().plan ?? {};
-  return [...nodePlans, ...machines].some((turn) => turn.node === machine && findOwnRestart(turn)?.certainty === 'certain');
+  // With `restart_for_fixes: all`, a node's plan also has a reboot that its security fixes may turn out not to need.
+  const turns = context.runtime.config.restart_for_fixes === 'all' ? machines : [...nodePlans, ...machines];
+  return turns.some((turn) => turn.node === machine && findOwnRestart(turn)?.certainty === 'certain');
 }
 
 /**

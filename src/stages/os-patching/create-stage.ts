@@ -24,7 +24,7 @@ import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from '.
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependents.ts';
 import { skipGuestsOnFullPools } from './pool-check.ts';
 import { findDependencyObstacle } from './dependency-obstacles.ts';
-import { readRestartReasons } from './restart-due.ts';
+import { readRestartNeed } from './restart-due.ts';
 import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
@@ -44,6 +44,7 @@ import {
 import { explainOutdatedPlan } from './outdated-plan.ts';
 import { explainReplacedGuest } from './replaced-guest.ts';
 import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { selectTargets } from './select-targets.ts';
 
 interface InspectedMachine {
@@ -74,9 +75,9 @@ async function inspectMachineForPlan(machine: MachineToPatch, cluster: ClusterSt
   const { ports, config } = runtime;
   const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
   if (inspection.kind === 'skipped' || inspection.tool !== 'apt' || config.upgrade === 'none') return { machine, inspection };
-  const { pending, restart, kernels } = inspection;
+  const { pending, kernels } = inspection;
   // A restart that is due anyway activates every fix.
-  if (listMachineRestartReasons(pending, valueOrDefault(restart, []), machine.guest?.kind, kernels).length > 0)
+  if (listMachineRestartReasons(pending, listReasonsToRestart(inspection, config), machine.guest?.kind, kernels).length > 0)
     return { machine, inspection };
   const hostShell = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
   const learned = await runOrReturnSkipReason(machine.title, runtime, () =>
@@ -84,6 +85,11 @@ async function inspectMachineForPlan(machine: MachineToPatch, cluster: ClusterSt
   );
   if ('why' in learned) return { machine, inspection: { kind: 'skipped', reason: learned } };
   return { machine, inspection: { ...inspection, pending: learned.set, unreadChangelogs: learned.unread } };
+}
+
+/** Returns why the machine is already due for a restart, without the security fixes that `restart_for_fixes` lets wait. */
+function listReasonsToRestart({ restart, observed }: PatchableMachineInspection, config: Runtime['config']): readonly string[] {
+  return observed.awaitsNextRestart === true && !restartsGuestsForFixes(config) ? [] : valueOrDefault(restart, []);
 }
 
 /** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
@@ -165,7 +171,7 @@ export function createOsPatchingStage(
     getHealthBaseline: getRecordedBaseline,
     afterFailure: describeKeptGuestSnapshot,
     locateMachine: refreshMachineConnectionTarget,
-    readRestartReasons,
+    readRestartNeed,
     admitResumedTurn: admitPackagesAfterPause,
   };
 }
@@ -244,7 +250,8 @@ async function planStage(
     const cleanUp = getGuestCleanUpMode(runtime.config);
     const input = {
       ...inspection,
-      restart: valueOrDefault(inspection.restart, []),
+      restart: listReasonsToRestart(inspection, runtime.config),
+      restartsForFixes: restartsGuestsForFixes(runtime.config),
       snapshot,
       needed: sharedServices,
       isVoting,
@@ -255,7 +262,10 @@ async function planStage(
     };
     const plan = planMachinePatching(stage, onlyRestarts ? withoutUpdateCommand(machine) : machine, input, steps, specifics.steps);
     if (plan === undefined)
-      return addSkippedRestart(getNoUpgradeSkipReason(input.pending), describeSkippedRestart(machine, inspection.restart));
+      return addSkippedRestart(
+        getNoUpgradeSkipReason(input.pending),
+        describeSkippedRestart(machine, inspection.restart, inspection.observed.awaitsNextRestart),
+      );
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(
         { name: '', addresses: [address], isDnsServer: false },

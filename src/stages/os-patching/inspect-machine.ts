@@ -52,7 +52,8 @@ import {
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../model/cluster/node.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import { listRestartReasons } from '../../model/restart-need.ts';
+import { isRestartOnlyForFixes, listRestartReasons } from '../../model/restart-need.ts';
+import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../../engine/cves/unused-fixes.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { DueRestartFacts } from '../../model/plan/planning-record.ts';
@@ -63,7 +64,7 @@ import { getEffectiveMachineConfig, getMachineConnectionTarget, type MachineToPa
 import { findApplianceMismatch } from './appliance-mismatch.ts';
 import type { MachineNetworkIdentity } from './dependents.ts';
 import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
-import { listDueRestartReasons } from './plan-machine.ts';
+import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
 import { isDnsServer } from './verification/service-probes.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
 import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
@@ -118,6 +119,8 @@ export type MachineInspection =
 export interface ObservedUpdates {
   readonly available: PackageSet;
   readonly restart: QueryResult<readonly string[]>;
+  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
+  readonly awaitsNextRestart?: true;
 }
 
 export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
@@ -242,11 +245,13 @@ async function inspectReachableMachine(
     ...trackPendingUpdates(available.changes),
     readFacts: nonApt?.readPackagesInUse,
   });
-  const restart = listRestartReasons(listDueRestartReasons(facts.value, guest?.kind), unusedFixes);
+  const systemReasons = listDueRestartReasons(facts.value, guest?.kind);
+  const restart = listRestartReasons(systemReasons, unusedFixes);
+  const awaitsNextRestart = isRestartOnlyForFixes(systemReasons, unusedFixes) && doFixesAwaitNextRestart(guest, config);
   // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
   // security`, the selection may include packages from the next release without including the package that carries the release number.
   const offered = [...pending.changes, ...available.changes, ...(available.withheld ?? [])];
-  const observed = { available, restart };
+  const observed: ObservedUpdates = { available, restart, ...(awaitsNextRestart ? { awaitsNextRestart } : {}) };
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
   if (reason !== undefined) return { kind: 'skipped', system, reason, due: summarizePendingUpdates({ pending, restart }), observed };
@@ -260,7 +265,7 @@ async function inspectReachableMachine(
     tool: nonApt?.tool ?? 'apt',
     pending,
     restart,
-    dueRestart: { rebootRequiredBy, changed, unusedFixes: valueOrDefault(unusedFixes, []) },
+    dueRestart: { rebootRequiredBy, changed, unusedFixes: restartsGuestsForFixes(config) ? valueOrDefault(unusedFixes, []) : [] },
     observed,
     kernels,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.

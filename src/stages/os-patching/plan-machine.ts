@@ -17,6 +17,7 @@ import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.t
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
+import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { planUpdateCommand } from '../../model/plan/update-command.ts';
 import { listPackageNotes } from '../../model/packages/rejection-text.ts';
 import { describePackageCount } from '../../model/plan/package-changes.ts';
@@ -115,6 +116,8 @@ export interface MachinePlanInput extends RestartCauseFacts {
   readonly restart: readonly string[];
   /** The installed packages that contain a kernel. */
   readonly kernels: readonly string[];
+  /** False if a security fix alone does not make the machine restart. */
+  readonly restartsForFixes?: boolean;
   readonly snapshot: boolean;
   /** The reasons why other machines depend on this machine, such as `it is a DNS server`. */
   readonly needed: readonly string[];
@@ -158,6 +161,7 @@ export function planMachinePatching(
     kernels,
     snapshot,
     needed,
+    restartsForFixes = true,
     isVoting = false,
     cleanUp = 'none',
     lacksAgent = false,
@@ -182,14 +186,14 @@ export function planMachinePatching(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const mayRestart = findRestartBlocker(machine) === undefined;
-  const restartCauses =
-    due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
-  const fixes = restartCauses.filter(({ kind }) => kind === 'security-fix');
+  const causes = due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
+  const restartCauses = causes.filter(({ kind }) => restartsForFixes || (kind !== 'security-fix' && kind !== 'unread-changelog'));
+  const fixes = causes.filter(({ kind }) => kind === 'security-fix');
   const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
   // Its node's reboot is the only restart that a container under HA gets, so it should have its fixes by then.
   const plannedRestart = due.length > 0 ? due.join('; ') : isHaManagedContainer(machine) ? lateReason : undefined;
   const notes = [
-    ...(lateReason === undefined || mayRestart ? [] : [`will need a restart ${lateReason}`]),
+    ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
     ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
@@ -274,16 +278,26 @@ export function findRestartBlocker(machine: MachineToPatch): string | undefined 
   return machine.settings.reboot === 'never' ? 'reboot is set to never' : undefined;
 }
 
+/** Returns whether unused security fixes are meant to wait. Those of a container under HA wait for the next reboot of its node. */
+export function doFixesAwaitNextRestart(guest: GuestFacts | undefined, config: Config): boolean {
+  return !restartsGuestsForFixes(config) || isHaManagedContainer({ guest });
+}
+
 /** Explains why a machine for which nothing is planned is not up to date: it needs a restart that it does not get, or that is unknown. */
-export function describeSkippedRestart(machine: MachineToPatch, restart: QueryResult<readonly string[]>): SkipReason | undefined {
+export function describeSkippedRestart(
+  machine: MachineToPatch,
+  restart: QueryResult<readonly string[]>,
+  awaitsNextRestart: true | undefined,
+): SkipReason | undefined {
   if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: 'proxroll updates --refresh' };
   if (restart.value.length === 0) return undefined;
   // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = formatManualRestartAdvice(machine.title, machine.guest);
   return {
-    why: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? ''}; next: ${remedy}`,
+    why: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? 'restart_for_fixes is set to none'}; next: ${remedy}`,
     remedy,
     onlyNeedsRestart: true,
+    ...omitUndefined({ awaitsNextRestart }),
   };
 }
 
@@ -298,7 +312,7 @@ function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]):
  * Returns whether the machine is a container that HA manages. proxroll does not restart such containers, because their shutdown goes
  * through the HA manager, which may start the container again too early.
  */
-function isHaManagedContainer({ guest }: MachineToPatch): boolean {
+function isHaManagedContainer({ guest }: { readonly guest?: GuestFacts | undefined }): boolean {
   return guest?.kind === 'lxc' && guest.ha !== undefined;
 }
 

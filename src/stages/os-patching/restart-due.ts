@@ -12,22 +12,25 @@ import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '..
 import { runQueries } from '../../clients/core/query.ts';
 import { readUnusedSecurityFixes } from '../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../model/cves/security-fixes.ts';
-import { listRestartReasons } from '../../model/restart-need.ts';
-import { knownValue } from '../../model/query-result.ts';
+import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
+import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
+import { emptyPackageSet } from '../../model/packages/package-set.ts';
+import { isRestartOnlyForFixes, listRestartReasons, selectInstalledFixes, type RestartNeed } from '../../model/restart-need.ts';
+import { knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
-import { listDueRestartReasons } from './plan-machine.ts';
+import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
 
 /**
- * Reads the reasons why the machine needs a restart. The list is empty if no restart is needed.
+ * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
  *
  * @throws UnreadableStateError, ShellError
  */
-export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+export async function readRestartNeed(step: MachineStep, context: RunContext): Promise<RestartNeed> {
   await refreshMachineConnectionTarget(step, context);
   const hostShell = getHostShell(context, step.node);
   const { steps, plan } = context.state();
@@ -44,12 +47,21 @@ export async function readRestartReasons(step: MachineStep, context: RunContext)
     },
     step.guest?.kind,
   );
-  if (systemReasons.length > 0) return systemReasons;
+  if (systemReasons.length > 0) return { reasons: systemReasons, isDeferred: false };
   const unusedFixes = await readUnusedSecurityFixes(hostShell, context.runtime.ports.store, {
     found: listSecurityFixes(machinePlan?.set?.changes ?? []),
     readFacts: nonApt?.readPackagesInUse,
   });
-  return unwrapQueryResultOrThrow(listRestartReasons(systemReasons, unusedFixes));
+  const { config } = context.runtime;
+  const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
+  const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.node, context.state()).changes;
+  const named = doFixesAwaitNextRestart(guest, config)
+    ? mapQueryResult(unusedFixes, (names) => selectInstalledFixes(names, installed))
+    : unusedFixes;
+  return {
+    reasons: unwrapQueryResultOrThrow(listRestartReasons(systemReasons, named)),
+    isDeferred: isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config),
+  };
 }
 
 async function readDpkgFacts(hostShell: HostShell) {

@@ -1,4 +1,4 @@
-intent: A node whose security fix is not in use must not be rebooted for it, and each run must name the command that reboots it
+intent: A node whose security fix is not in use must not be rebooted for it, and only the run that installs it must report it, with the command that reboots the node
 world: three-nodes
 weeks: 2
 nodes:

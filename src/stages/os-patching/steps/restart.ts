@@ -13,7 +13,7 @@ import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrTh
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { readDependenciesDisruptedByRestart } from './dependencies.ts';
 import { locateStepGuest, getStepStartMs } from './guest-jobs.ts';
-import { readRestartReasons } from '../restart-due.ts';
+import { readRestartNeed } from '../restart-due.ts';
 import { getListRecordedBeforePatching, defineMachineStep, getShellOnNodeHostingGuest } from './define-step.ts';
 import { decideGuestRollback, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
 import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
@@ -117,7 +117,7 @@ export const restartMachineHandler = defineMachineStep(
       const before = getListRecordedBeforePatching(step, 'start', context)?.[0] ?? bootId;
       // The guest may have been restarted since its upgrade because its node rebooted or lost power. In that case, another restart is
       // unnecessary.
-      const hasRestarted = before !== bootId && (await readRestartReasons(step, context)).length === 0;
+      const hasRestarted = before !== bootId && (await readRestartNeed(step, context)).reasons.length === 0;
       return hasRestarted ? { start: before, hasRestarted } : { start: bootId };
     },
     dependencies: (step, { start }, context) => readDependenciesDisruptedByRestart(step, start, context),

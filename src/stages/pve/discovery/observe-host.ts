@@ -80,6 +80,9 @@ import type { Clock } from '../../../ports/clock.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { ShellError } from '../../../ports/shell.ts';
+import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
+import { learnSecurityFixes } from '../../../engine/cves/learn-fixes.ts';
+import { planningRetryAfterMs } from '../../../engine/cves/pending-cves.ts';
 import { selectAptUpgrades } from '../../../engine/cves/select-upgrades.ts';
 import type { RejectionList } from '../../../model/packages/rejection.ts';
 import { listWithheldVersions } from '../../../model/packages/withheld.ts';
@@ -317,7 +320,12 @@ async function readSelectedUpgrades(
   if (!waits.known) return { pending: waits };
   const pins = listWithheldVersions({ machine: target.host.name, rejections: rejections.value, waitingKernels: waits.value.pins });
   const selected = await selectAptUpgrades(target, await readPinnedSimulation(target, state, pins), { ...config, upgrade }, ports);
-  const pending = addKernelSeriesChange(selected, waits.value.series);
+  // The plan must announce the reboot for a fix that only its changelog reveals.
+  const marked =
+    selected.known && rebootsNodeForFixes(config, target.host.name)
+      ? knownValue((await learnSecurityFixes(target, selected.value, ports, planningRetryAfterMs)).set)
+      : selected;
+  const pending = addKernelSeriesChange(marked, waits.value.series);
   const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
   if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
   const [fetchBytes] = await runQueryList(target, [upgradeDownloadSizeQuery(pending.value)]);

@@ -5,7 +5,9 @@ import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
+import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
+import { getHostFacts, isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
+import { isRebootCertain } from './reboot-decision.ts';
 
 type DrainSetting = Config['drain'];
 
@@ -30,6 +32,9 @@ interface PlannedUpgrade {
 export function chooseDrainScope(upgrade: PlannedUpgrade, cluster: ClusterState, config: Config): DrainScope {
   const { node, set, reboots, expectsHaGuests = false } = upgrade;
   if (config.rollback !== undefined && isRepairedOutsideCluster(cluster, config.rollback.node, config.rollback)) return 'none';
+  // No guest leaves early for a reboot that the upgrade may show to be needless. A drain that happens anyway empties the node for it.
+  const isInDoubt = reboots && rebootsNodeForFixes(config, node) && !isRebootCertain(node, getHostFacts(cluster, node), set, config);
+  if (isInDoubt && chooseDrainScope({ ...upgrade, reboots: false }, cluster, config) === 'none') return 'none';
   if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set) ? 'all' : 'none';
   if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set) || config.drain === 'when-rebooting') return 'none';
   if (config.drain === 'always' || listUpgraded(set, disruptsGuests).length > 0) return 'all';

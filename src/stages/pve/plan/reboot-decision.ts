@@ -5,10 +5,16 @@ import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/pack
 import { getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../model/guests/evacuation-method.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listCurrentRebootReasons, predictRebootReasons, listRebootReasonsAfterUpgrade } from './reboot-reasons.ts';
+import {
+  listCurrentRebootReasons,
+  predictFixRebootReasons,
+  predictRebootReasons,
+  listRebootReasonsAfterUpgrade,
+} from './reboot-reasons.ts';
 import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 import { describeKernelPin, findOutdatedKernelPin } from '../../../model/cluster/kernel-pin.ts';
-import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
+import { formatNodeRebootCommand, isRestartOnlyForFixes } from '../../../model/restart-need.ts';
+import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
 import { getNodeSettingKey, getNodeSettings, isNodeNeverRebooted, isRebootOnlyConfig } from '../../../config/node-settings.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listPinnedGuests } from './pinned-guests.ts';
@@ -36,10 +42,19 @@ export interface RebootDecision {
 /**
  * Decides whether the node reboots, using facts read after its upgrade. If a reboot is needed but not allowed, `reasons` is empty and
  * `left` explains why. `left` also says if a pin keeps the node on an old kernel.
+ *
+ * @param fixReasons Why security fixes make the node reboot, if nothing else does.
  */
-export function decideReboot(name: string, cluster: ClusterState, config: Config, installed: PackageSet): RebootDecision {
+export function decideReboot(
+  name: string,
+  cluster: ClusterState,
+  config: Config,
+  installed: PackageSet,
+  fixReasons: readonly string[],
+): RebootDecision {
   const facts = getHostFacts(cluster, name);
-  const reasons = applyRebootAlways(name, listRebootReasonsAfterUpgrade(facts, installed), installed, config);
+  const required = applyRebootAlways(name, listRebootReasonsAfterUpgrade(facts, installed), installed, config);
+  const reasons = required.length > 0 ? required : fixReasons;
   const pin = config.rollback === undefined ? findOutdatedKernelPin(facts) : undefined;
   const blocker = reasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   return blocker === undefined
@@ -65,6 +80,17 @@ export function formatRebootAdvice(name: string, cluster: ClusterState, config: 
 
 /** Returns why the node will need a reboot after `set` is installed, even if its guests prevent one. */
 export function listPlannedRebootReasons(name: string, facts: HostFacts, set: PackageSet, config: Config): readonly string[] {
+  const required = listRequiredRebootReasons(name, facts, set, config);
+  return required.length > 0 || !rebootsNodeForFixes(config, name) ? required : predictFixRebootReasons(facts, set);
+}
+
+/** Returns whether the node is certain to need a reboot. It is not if its only reason is a pending security fix. */
+export function isRebootCertain(name: string, facts: HostFacts, set: PackageSet, config: Config): boolean {
+  const required = listRequiredRebootReasons(name, facts, set, config);
+  return required.length > 0 || (rebootsNodeForFixes(config, name) && isRestartOnlyForFixes(required, facts.unusedFixes));
+}
+
+function listRequiredRebootReasons(name: string, facts: HostFacts, set: PackageSet, config: Config): readonly string[] {
   return applyRebootAlways(name, isEmptyPackageSet(set) ? listCurrentRebootReasons(facts) : predictRebootReasons(facts, set), set, config);
 }
 

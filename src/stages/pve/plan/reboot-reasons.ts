@@ -7,7 +7,9 @@ import { stripArchitecture, type PackageSet } from '../../../model/packages/pack
 import { compareVersions } from '../../../model/packages/version.ts';
 import { listPendingKernels } from '../../../model/cluster/kernel-waits.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
-import type { QueryResult } from '../../../model/query-result.ts';
+import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { addSecurityFixes, listSecurityFixes } from '../../../model/cves/security-fixes.ts';
+import { describeRestartCauses } from '../../../model/plan/possible-restarts.ts';
 import { formatNodeRebootCommand, listRestartReasons } from '../../../model/restart-need.ts';
 
 /**
@@ -44,22 +46,29 @@ export function listKernelReleases(set: PackageSet): readonly string[] {
   return listPendingKernels(set.changes);
 }
 
-/** Returns why the node needs a reboot, including the security fixes that are not in use, for which no run reboots it unasked. */
+/** Returns why the node needs a reboot, including the security fixes that are not in use, whether or not a run reboots it for them. */
 export function listAllRebootReasons(facts: HostFacts): QueryResult<readonly string[]> {
   return listRestartReasons(listCurrentRebootReasons(facts), facts.unusedFixes);
 }
 
-/** Describes the remaining work on a node that does not use all of its security fixes. */
+/** Describes a node that does not use all of its security fixes, and is not rebooted for them. */
 export function describeUnusedFixes(node: string, unusedFixes: HostFacts['unusedFixes']): SkipReason | undefined {
   const reasons = listRestartReasons([], unusedFixes);
   if (!reasons.known) return { why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: 'proxroll updates --refresh' };
   if (reasons.value.length === 0) return undefined;
   // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = formatNodeRebootCommand(node);
-  return { why: `a reboot is due (${reasons.value.join('; ')}); next: ${remedy}`, remedy };
+  return { why: `a reboot is due (${reasons.value.join('; ')}); next: ${remedy}`, remedy, awaitsNextRestart: true };
 }
 
-/** Returns the reasons for which a run reboots the node now, regardless of who installed the packages. */
+/** Returns why security fixes will make the node reboot under `restart_for_fixes: all`. For a pending fix, only the upgrade decides that. */
+export function predictFixRebootReasons({ unusedFixes }: HostFacts, { changes }: PackageSet): readonly string[] {
+  const due = valueOrDefault(listRestartReasons([], unusedFixes), []);
+  const packages = [...new Set(addSecurityFixes([], listSecurityFixes(changes)).map(({ name }) => name))];
+  return due.length > 0 || packages.length === 0 ? due : [describeRestartCauses([{ kind: 'security-fix', packages }])];
+}
+
+/** Returns the reasons for which any run reboots the node now, regardless of who installed the packages. */
 export function listCurrentRebootReasons(facts: HostFacts): readonly string[] {
   return [...listKernelRebootReasons(facts), ...listNonKernelRebootReasons(facts)];
 }

@@ -27,7 +27,7 @@ import {
   waitForOtherNodes,
 } from '../steps/wait-for-checks.ts';
 import { isLastBeforeRepair, waitUntilRepairMayContinue } from './repair-turn.ts';
-import { listUnusedFixNotes } from './unused-fixes.ts';
+import { listUnusedFixNotes, readFixRebootReasons } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { verifyEarlierTurnsOrPause, waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
@@ -108,7 +108,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
   const installed = getUpgradePackages(before, context);
-  const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after.hasOutdatedCeph === true, context);
+  const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after, context);
   const rejected = listRejectedInstallNotes(node, context.state());
   const done: RunEvent = {
     type: 'node.done',
@@ -257,7 +257,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
 
 async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
   const cluster = await waitForNodeFacts(node, context);
-  const decision = decideReboot(node, cluster, context.runtime.config, getUpgradePackages(before, context));
+  const installed = getUpgradePackages(before, context);
+  const decision = decideReboot(node, cluster, context.runtime.config, installed, await readFixRebootReasons(node, installed, context));
   const { reasons, left } = deferUnannouncedReboot(node, decision, context);
   const wasEmptied = before.steps.some((step) => step.kind === 'drain');
   // Guests may be running on the drained node again, because it booted after a power failure or because someone started them.

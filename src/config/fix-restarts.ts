@@ -1,0 +1,13 @@
+/** Reads the setting `restart_for_fixes`, which says who is restarted only because a security fix is not in use. */
+import { isNodeNeverRebooted, isRebootOnlyConfig } from './node-settings.ts';
+import type { Config } from './sections/top-level.ts';
+
+/** A run with `--reboot-only` is a request for the restarts that wait. Other machines count as guests. */
+export function restartsGuestsForFixes(config: Config): boolean {
+  return config.restart_for_fixes !== 'none' || isRebootOnlyConfig(config);
+}
+
+/** A rollback disrupts no more than going back requires. */
+export function rebootsNodeForFixes(config: Config, node: string): boolean {
+  return config.restart_for_fixes === 'all' && config.rollback === undefined && !isNodeNeverRebooted(config, node);
+}

@@ -1,0 +1,108 @@
+/** What the setting `restart_for_fixes` does with security fixes that are installed but not in use. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
+import type { PackageSpec } from '../../sim/world/spec.ts';
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const origin = 'Debian-Security:13/stable-security';
+const library: PackageSpec = { name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin };
+const tool: PackageSpec = { name: 'curl', from: '8.14.1-1', to: '8.14.1-2', origin };
+const plain: PackageSpec = { name: 'tzdata', from: '1', to: '2', origin: 'Debian:13.2/stable' };
+
+/** Container 120 is enrolled, and container 121 is not. Both get the same updates. */
+async function createProgram(settings: string, onNode: readonly PackageSpec[], inGuests: readonly PackageSpec[] = []) {
+  const container = { kind: 'lxc', on: 'pve2', inside: { pending: inGuests } } as const;
+  const program = await SimulatedProgram.make({
+    world: {
+      name: 'prod',
+      nodes: { pve1: {}, pve2: { pending: onNode }, pve3: {} },
+      guests: { 120: { ...container, name: 'web' }, 121: { ...container, name: 'db' } },
+    },
+    ownNode: 'pve1',
+    config: `${settings}\nguests: { patch: { 120: web } }\nreceivers: { admin: { kind: mail, to: [root] } }\n`,
+    mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
+  });
+  const messages: NotificationMessage[] = [];
+  program.onTold = (_receiver, message) => messages.push(message);
+  const show = async (command: string) => {
+    const { out, err } = await program.calls(command.split(' '));
+    await program.ends();
+    return `${out} ${err}`.replaceAll(/\s+/g, ' ');
+  };
+  const listEvents = () => program.world.log.entries.map(({ event }) => event);
+  return {
+    program,
+    show,
+    listReboots: () => listEvents().flatMap((event) => (event.type === 'node.asked-to-reboot' ? [event.node] : [])),
+    listStops: () => listEvents().flatMap((event) => (event.type === 'guest.stopped' ? [event.vmid] : [])),
+    listWarnings: () => messages.flatMap(({ severity, outcome }) => (severity === 'info' ? [] : [outcome])),
+  };
+}
+
+test('by default, a fix on a node is reported once and raises no alert, but stays visible', async () => {
+  const { program, show, listReboots, listWarnings } = await createProgram('', [library]);
+  await program.runs();
+  assert.equal(listWarnings().length, 1);
+  await program.runs();
+  assert.match(await show('plan'), /pve2 .*the security fix for libssl3t64 is not in use/);
+  const { apt } = program.world.node('pve2');
+  apt.unseen.push(toSimPendingPackage(plain, apt.installed));
+  await program.runs();
+  assert.match(await show('status'), /pve2 done, 1 package/);
+  assert.equal(listWarnings().length, 1);
+  assert.deepEqual(listReboots(), []);
+  assert.match(await show('updates --refresh pve2'), /proxroll run --reboot-only --node pve2/);
+  const metrics = await show('metrics');
+  assert.match(metrics, /proxroll_node_reboot_due\{[^}]*"pve2"[^}]*"system"[^}]*\} 1/);
+  assert.match(metrics, /proxroll_reboot_unplanned\{[^}]*"pve2"[^}]*\} 0/);
+  assert.doesNotMatch(metrics, /proxroll_node_reboot_due_since_timestamp_seconds\{/);
+});
+
+test('none restarts no guest, until the printed command is run', async () => {
+  const { program, show, listStops, listWarnings } = await createProgram('restart_for_fixes: none', [], [library]);
+  assert.doesNotMatch(await show('plan'), /may restart/);
+  await program.runs();
+  assert.match(await show('status'), /but restart_for_fixes is set to none; next: proxroll run --reboot-only --stage guests/);
+  await program.runs();
+  assert.equal(listWarnings().length, 1);
+  assert.deepEqual(listStops(), []);
+  assert.match(await show('updates --refresh 120'), /on pve2: pct reboot 120/);
+  assert.match(await show('metrics'), /proxroll_reboot_unplanned\{[^}]*"ct 120[^}]*\} 0/);
+  await show('run --reboot-only --stage guests --yes');
+  assert.deepEqual(listStops(), [120]);
+});
+
+test('none still restarts a guest for a core package', async () => {
+  const libc = { name: 'libc6', from: '2.41-12', to: '2.41-13', origin };
+  const { program, listStops } = await createProgram('restart_for_fixes: none', [], [libc]);
+  await program.runs();
+  assert.deepEqual(listStops(), [120]);
+});
+
+test('all announces the reboot for a fix that only its changelog names, and performs it once', async () => {
+  const fix = { ...library, origin: 'Debian:13.2/stable', changelog: ['CVE-2026-1111'] };
+  const { program, show, listReboots, listWarnings } = await createProgram('restart_for_fixes: all', [fix]);
+  assert.match(await show('plan'), /reboot: if old code of libssl3t64 is still in use after the upgrade/);
+  await show('run --yes');
+  await program.runs();
+  assert.deepEqual(listReboots(), ['pve2']);
+  assert.deepEqual(listWarnings(), []);
+});
+
+test('all disturbs no guest for a fix that is in use after the upgrade', async () => {
+  const { program, show, listReboots, listStops } = await createProgram('restart_for_fixes: all', [tool]);
+  await program.runs();
+  assert.match(await show('status'), /pve2 done, 1 package, not rebooted/);
+  assert.deepEqual([listReboots(), listStops()], [[], []]);
+});
+
+test('all yields to reboot: never, and reboots the node once that is lifted', async () => {
+  const { program, listReboots } = await createProgram('restart_for_fixes: all\nreboot: never', [library]);
+  await program.runs();
+  assert.deepEqual(listReboots(), []);
+  program.config = 'restart_for_fixes: all\n';
+  await program.runs();
+  assert.deepEqual(listReboots(), ['pve2']);
+});
