@@ -112,7 +112,9 @@ export function needsMachineForStorage(guest: GuestFacts, machine: MachineIdenti
 export function listUnreadStorageFacts(
   cluster: StorageTopology & Pick<ClusterState, 'nodes'>,
 ): readonly { readonly node: string; readonly what: string; readonly why: string }[] {
-  const { routes = [], nodes, guests } = cluster;
+  const { routes = [], pathMounts = [], nodes, guests } = cluster;
+  // Every decision of a drain asks, so the guests are not searched if everything has been read.
+  if (pathMounts.every(({ shares }) => shares.known) && routes.every(({ hop }) => hop.kind !== 'unread')) return [];
   // The guests of a node that has lost power are reported as running for some time.
   const mayBeRunning = (guest: GuestFacts): boolean =>
     mayGuestBeRunning(guest) && nodes.some(({ name, online }) => online && name === guest.node);

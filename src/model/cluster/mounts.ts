@@ -35,6 +35,7 @@ type GuestOnNode = Pick<GuestFacts, 'node' | 'config'>;
 export function listGuestDataPaths({ config }: Pick<GuestFacts, 'config'>): readonly string[] {
   if (!config.known) return [];
   const { volumes, needs = [] } = config.value;
+  if (needs.length === 0 && !volumes.some(({ volume }) => volume.startsWith('/'))) return [];
   const paths = [
     ...volumes.flatMap(({ key, use, volume }) => (use === 'bind-mount' || (use === 'disk' && !key.startsWith('unused')) ? [volume] : [])),
     ...needs.flatMap(({ kind, path }) => (kind === 'data' ? [path] : [])),

@@ -14,11 +14,15 @@ import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { tryQueries } from './try-read.ts';
 
+interface VersionedConfigFile extends GuestConfigFile {
+  readonly version: number;
+}
+
 interface GuestConfigCache {
   /** The start time of the pmxcfs process that issued the versions. */
   readonly startedAtS: number;
   /** Each file was read after its version, so it is at least as new. */
-  readonly files: ReadonlyMap<number, { readonly version: number; readonly file: GuestConfigFile }>;
+  readonly files: ReadonlyMap<number, VersionedConfigFile>;
 }
 
 declare module '../../../engine/per-run-state.ts' {
@@ -65,11 +69,11 @@ export async function readResourceFiles<const Q extends Readonly<Record<string, 
 
 async function readChangedConfigs(guests: readonly VersionedGuest[], cache: GuestConfigCache, context: RunContext): Promise<GuestConfigs> {
   const local = getLocalShell(context);
-  const files = new Map<number, { readonly version: number; readonly file: GuestConfigFile }>();
+  const files = new Map<number, VersionedConfigFile>();
   const changed: VersionedGuest[] = [];
   for (const guest of guests) {
     const cached = cache.files.get(guest.vmid);
-    if (cached?.version === guest.version && cached.file.node === guest.node) files.set(guest.vmid, cached);
+    if (cached?.version === guest.version && cached.node === guest.node) files.set(guest.vmid, cached);
     else changed.push(guest);
   }
   const read = await readSelectedConfigs(changed, local);
@@ -77,12 +81,10 @@ async function readChangedConfigs(guests: readonly VersionedGuest[], cache: Gues
   if (!read.known) return tryQuery(local, guestConfigsQuery);
   for (const { vmid, version } of changed) {
     const file = read.value.get(vmid);
-    if (file !== undefined) files.set(vmid, { version, file });
+    if (file !== undefined) files.set(vmid, { ...file, version });
   }
   context.perRun.guestConfigs = { startedAtS: cache.startedAtS, files };
-  const configs = new Map<number, GuestConfigFile>();
-  for (const [vmid, { file }] of files) configs.set(vmid, file);
-  return knownValue(configs);
+  return knownValue(files);
 }
 
 async function readSelectedConfigs(guests: readonly VersionedGuest[], local: HostShell): Promise<GuestConfigs> {

@@ -42,11 +42,13 @@ export interface GuestAndHaState {
  * @param nowMs The current time, used to compute the age of the HA manager's status.
  */
 export async function readGuestAndHaState(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
-  return buildGuestAndHaState(await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries }), local, nowMs);
+  const files = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
+  const macs = mapMacsToVmids(valueOrDefault(files.configs, new Map<number, GuestConfigFile>()));
+  return { ...(await buildGuestAndHaState(files, local, nowMs)), macs };
 }
 
-/** Gives the same result as `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */
-export async function pollGuestAndHaState(context: RunContext): Promise<GuestAndHaState> {
+/** Like `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */
+export async function pollGuestAndHaState(context: RunContext): Promise<Omit<GuestAndHaState, 'macs'>> {
   const nowMs = context.runtime.ports.clock.now();
   return buildGuestAndHaState(await readResourceFiles(context, { written: haFilesQuery }), getLocalShell(context), nowMs);
 }
@@ -55,7 +57,7 @@ async function buildGuestAndHaState(
   { written, ...files }: QueryResults<{ written: typeof haFilesQuery } & typeof clusterResourceFileQueries>,
   local: HostShell,
   nowMs: number,
-): Promise<GuestAndHaState> {
+): Promise<Omit<GuestAndHaState, 'macs'>> {
   const { placements, configs, cluster: clusterConfig } = files;
   const needsApi = written.known && written.value === undefined;
   const [resources, haData] = await Promise.all([
@@ -71,7 +73,6 @@ async function buildGuestAndHaState(
     storages: resources.known ? knownValue(resources.value.storages) : resources,
     ha,
     nodes: resources.known ? knownValue(resources.value.nodes) : resources,
-    macs: mapMacsToVmids(valueOrDefault(configs, new Map<number, GuestConfigFile>())),
   };
 }
 

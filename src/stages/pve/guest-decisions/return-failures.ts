@@ -81,9 +81,10 @@ function listHaGuestsLeftAway(node: string, { run, observed }: Situation): reado
   const before = getHaServicesBeforeMaintenance(node, run);
   if (before.size === 0 || hasOwnHaMaintenance(node, run)) return [];
   const { guests, cluster } = observed.cluster();
-  const services = listHaServices(cluster).filter(({ sid, requested }) => before.has(sid) && requested === 'started');
+  const started = listHaServices(cluster).filter(({ sid, requested }) => before.has(sid) && requested === 'started');
+  const services = new Map(started.map((service) => [service.sid, service]));
   return guests.filter((guest) => {
-    const service = services.find(({ sid }) => sid === getHaServiceId(guest));
+    const service = services.get(getHaServiceId(guest));
     if (service === undefined || guest.node === node) return false;
     return findGuestChange(run, guest.vmid)?.kind === 'ha-moved' || (service.target === undefined && service.maintenanceNode !== node);
   });
