@@ -12,6 +12,7 @@ export const decisionsGroup: AreaGroup = {
     'src/engine/planning/',
     'src/engine/steps/',
     'src/stages/pve/guest-decisions/',
+    'src/stages/pve/discovery/changed-guests.ts',
     'src/model/plan/plan-facts.ts',
     'src/model/plan/step-disruption.ts',
     'src/web/auth/permissions.ts',
