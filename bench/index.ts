@@ -10,6 +10,7 @@ import { webPageBenchmark } from './page.ts';
 import { planningBenchmark } from './plan.ts';
 import { pveshBenchmark } from './pvesh.ts';
 import { rehearsalBenchmark } from './rehearse.ts';
+import { scalingBenchmark } from './scaling.ts';
 import { referenceSiteBenchmark } from './sites.ts';
 import { startupBenchmark } from './start.ts';
 import { sweepBenchmark } from './sweep.ts';
@@ -20,6 +21,7 @@ export const allBenchmarks: readonly Benchmark[] = [
   bootBenchmark,
   pveshBenchmark,
   planningBenchmark,
+  scalingBenchmark,
   migrationVolumeBenchmark,
   sweepBenchmark,
   rehearsalBenchmark,
