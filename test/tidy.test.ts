@@ -142,7 +142,7 @@ test('recognises a computation with the wall clock', () => {
 /** These files relate the wall clock to dates that do not come from the run's journal. */
 const calendarFiles: readonly string[] = [
   'src/engine/alertmanager/connection.ts',
-  'src/engine/lifecycle/start-or-resume.ts',
+  'src/engine/lifecycle/begin-run.ts',
   'src/stages/certificates/stage.ts',
   'src/stages/certificates/steps/issue.ts',
   'src/stages/machines/served-storages.ts',

@@ -1,37 +1,14 @@
-/** Starts or resumes a run: checks whether the run is allowed, takes the locks and writes the first journal entry. */
-import { isDeepStrictEqual } from 'node:util';
-import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
-import { tryQuery } from '../../clients/core/query.ts';
-import { listProtectedGuests } from '../../config/selector-problems.ts';
+/** Decides what a start of the service does: it begins, resumes, cancels or replaces a run, or it refuses. */
 import { admitRun, mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { PauseError, type PauseReason } from '../../model/run/pause.ts';
-import { getStepKindWithoutStage } from '../../model/plan/step.ts';
-import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { waitUntilRunMayStart } from '../safety/await-admission.ts';
-import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
+import type { RunOptions, RunExecutionResult } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
-import { findCounterAheadOfClock } from '../journal/counter.ts';
-import { Journal, JournalDamagedError } from '../journal/journal.ts';
-import { clearLastStartAttemptForRun, saveLastStartAttempt } from './last-start.ts';
-import {
-  formatLockHolder,
-  acquireClusterLock,
-  releaseLeftoverClusterLock,
-  type ClusterLock,
-  type ClusterLockAttemptResult,
-} from './cluster-lock.ts';
-import { deleteUsedApproval } from '../planning/plan-run.ts';
-import {
-  removeStaleResumeMarker,
-  findUnfinishedRun,
-  deleteOldRuns,
-  writeResumeMarker,
-  removeResumeMarker,
-} from '../journal/stored-runs.ts';
+import { saveLastStartAttempt } from './last-start.ts';
+import { releaseLeftoverClusterLock } from './cluster-lock.ts';
+import { removeStaleResumeMarker, findUnfinishedRun } from '../journal/stored-runs.ts';
 import { wrapShellToAbortQueriesOnStop } from '../steps/unresponsive-hosts.ts';
 import {
   createDrainRuntime,
@@ -40,33 +17,24 @@ import {
   createRebootOnlyRuntime,
   withoutMaintenanceWindows,
   type Runtime,
-  type Stages,
   withRebootsOfNamedNodes,
 } from '../runtime.ts';
-import type { RunState, StepState } from '../journal/run-state.ts';
-import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
-import { retryTransientErrors } from '../steps/retry.ts';
-import { collectAcceptancesAtResume, collectAcceptancesAtStart } from '../safety/acceptances.ts';
+import type { RunState } from '../journal/run-state.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
 import { readAndClearUndrainRequest } from './undrain-request.ts';
-import { pauseWithoutClusterLock } from './pause-without-lock.ts';
-import { releaseLockOfEndedDrain } from './lost-drain.ts';
-import { createWaitContext } from '../steps/wait.ts';
-import { isAtOrAfter, type Timeline } from '../../model/time/age.ts';
-import { readTimeline } from '../journal/timeline.ts';
 import { prepareRollback } from './begin-rollback.ts';
-import { listRunSettings } from './run-settings.ts';
 import { admitHandover, beginRunAfterHandover, completeInterruptedHandover } from './take-over.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
-import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
+import type { RollbackRequest } from '../../model/run/rollback.ts';
 import { withKernelPolicy } from '../planning/kernel-policy.ts';
 import { applyTargets, limitRuntimeToTargets } from '../targets/limit-runtime.ts';
 import { readApprovedTargets } from '../planning/approval.ts';
+import { beginRun } from './begin-run.ts';
+import { resumeRun } from './resume-run.ts';
+import { isHandedOver } from './release-run.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
-
-const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
 
 /**
  * Starts a new run, or resumes the unfinished one if there is one.
@@ -178,10 +146,6 @@ async function handOverRun(
   return resumeRun(withOriginalOptions(runtime, begun), options, begun, 'begin');
 }
 
-function isHandedOver(outcome: RunExecutionResult): outcome is Extract<RunExecutionResult, { kind: 'abandoned' }> {
-  return outcome.kind === 'abandoned' && outcome.state.handedOver !== undefined;
-}
-
 function refuseStart(finding: Finding, options: RunOptions): RunExecutionResult {
   options.onRefusal?.(finding);
   return { kind: 'blocked', findings: [finding] };
@@ -208,15 +172,6 @@ function refuseUndrain(node: string): RunExecutionResult {
     kind: 'blocked',
     findings: [{ check: 'lock', severity: 'blocker', subject: node, headline: `${node} is not drained`, evidence: '', advice }],
   };
-}
-
-/** Returns the fields of the `run.began` event that mark a run which installs nothing. */
-function describeRunKind({
-  config: { manualNode, rollback, upgrade, reboot },
-}: Runtime): Pick<RunState, 'manualNode' | 'rollback' | 'rebootOnly'> {
-  if (rollback !== undefined) return { rollback };
-  if (manualNode !== undefined) return { manualNode };
-  return upgrade === 'none' ? { rebootOnly: reboot === 'always' ? 'all' : 'due' } : {};
 }
 
 function createBusyFinding(holder: string): Finding {
@@ -246,247 +201,4 @@ function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, only, stag
     reboots === 'all' ? withRebootsOfNamedNodes(createRebootOnlyRuntime(runtime), only) : withManualNode(runtime, manualNode);
   if (targets !== undefined) return limitRuntimeToTargets(adjusted, targets);
   return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictRuntimeToStages(adjusted, stages);
-}
-
-async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunExecutionResult> {
-  const { store, clock, shell } = runtime.ports;
-  await releaseLockOfEndedDrain(runtime);
-  const decision = await waitUntilRunMayStart(runtime, options);
-  if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
-  const { run, cluster: initialState, findings } = decision;
-  if (decision.kind === 'blocked') {
-    // If another node has just started a run, that run is what made the checks fail, so the outcome is "busy" instead of "blocked".
-    const wasFree = initialState.lock.known && initialState.lock.value === 'free';
-    const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, clusterLockHolderQuery);
-    if (wasFree && currentHolder.known && currentHolder.value !== 'free')
-      return { kind: 'busy', holder: formatLockHolder(currentHolder.value) };
-  }
-  options.onFindings(findings, initialState);
-  if (decision.kind === 'blocked') return { kind: 'blocked', findings };
-  const lockResult = await acquireLockForNewRun(runtime, options.stop, initialState, run);
-  if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
-  if (lockResult.kind !== 'taken') return lockResult;
-  return runThenReleaseLock(store, lockResult.lock, async () => {
-    const protectedGuests = listProtectedGuests(runtime.config);
-    const began = {
-      type: 'run.began' as const,
-      ...omitUndefined({ counter: await findCounterAheadOfClock(store, await store.list('plans'), clock.now()) }),
-      run,
-      node: initialState.ownNode,
-      bootId: getNodeBootId(initialState, initialState.ownNode),
-      version: runtime.version,
-      cluster: initialState.membership.kind === 'cluster' ? initialState.membership.name : initialState.ownNode,
-      only: options.only,
-      ...omitUndefined({ stages: runtime.onlyStages, targets: runtime.targets, approved: decision.approved, by: options.by }),
-      ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
-      ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
-      ...describeRunKind(runtime),
-      ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),
-      findings,
-      settings: listRunSettings(runtime),
-      ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
-    };
-    const journal = await Journal.begin(store, clock, began);
-    journal.listen(options.onEvent);
-    options.onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
-    await writeResumeMarker(store, run);
-    await clearLastStartAttemptForRun(store, journal.state);
-    await deleteOldRuns(store, { keep: runtime.config.keep_runs, beforeMs: clock.now() - runtime.config.keep_days * 86_400_000 });
-    const interruption = await markLockAsDrain(runtime, options.stop, journal, initialState);
-    return interruption ?? executeRun(runtime, options, journal, initialState, lockResult.lock, 'beginning');
-  });
-}
-
-/**
- * Names the drained node in the cluster lock, which keeps the lock from ever becoming stale. This comes after the first journal entry,
- * because a process that died before that entry would leave a lock that looks like a drain whose journal is lost.
- *
- * @returns The outcome if the run cannot go on.
- */
-async function markLockAsDrain(
-  runtime: Runtime,
-  stop: AbortSignal,
-  journal: Journal,
-  cluster: ClusterState,
-): Promise<RunExecutionResult | undefined> {
-  if (journal.state.manualNode === undefined) return undefined;
-  try {
-    const advice = 'check the quorum with pvecm status, then: proxroll resume';
-    const result = await acquireClusterLock(runtime, cluster, journal.state, { ...briefLockWait, stop, advice });
-    return result.kind === 'busy' ? result : undefined;
-  } catch (error) {
-    if (!(error instanceof PauseError)) throw error;
-    return pauseWithoutClusterLock(error, journal, runtime.ports.store);
-  }
-}
-
-/**
- * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
- * state directory already keeps other processes from writing the journal.
- *
- * @param purpose - `begin` is for a rollback whose journal this process has just begun. A handover ends the run for its rollback.
- */
-async function resumeRun(
-  runtime: Runtime,
-  options: RunOptions,
-  unfinished: RunState,
-  purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover,
-): Promise<RunExecutionResult> {
-  const { store, clock } = runtime.ports;
-  const journal = await Journal.open(store, clock, unfinished.run);
-  if (purpose === 'resume') assertKnownSteps(journal, runtime.stages);
-  journal.listen(options.onEvent);
-  await deleteUsedApproval(runtime, unfinished, options.trigger);
-  // Resuming a paused run clears the pause request. If the run was interrupted instead, the request is kept, because the run has not
-  // handled it yet.
-  if (unfinished.phase === 'paused' && purpose === 'resume') await clearControlRequest(store);
-  let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
-  try {
-    ready = await waitForClusterAndLock(runtime, options.stop, journal, formatRetryCommand(purpose));
-  } catch (error) {
-    if (!(error instanceof PauseError)) throw error;
-    return pauseWithoutClusterLock(error, journal, store);
-  }
-  const { first, taken } = ready;
-  if (taken.kind === 'busy') return taken;
-  return runThenReleaseLock(store, taken.lock, async () => {
-    await writeResumeMarker(store, unfinished.run);
-    await clearLastStartAttemptForRun(store, unfinished);
-    if (purpose === 'cancel' || purpose === 'begin')
-      return executeRun(runtime, options, journal, first, taken.lock, purpose === 'cancel' ? 'cancelled' : 'beginning');
-    const resumed = {
-      type: 'run.resumed',
-      node: first.ownNode,
-      bootId: getNodeBootId(first, first.ownNode),
-      version: runtime.version,
-    } as const;
-    if (purpose !== 'resume') {
-      await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: purpose });
-      return executeRun(runtime, options, journal, first, taken.lock, 'middle');
-    }
-    const settings = listRunSettings(runtime);
-    const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
-    const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
-    await journal.record({
-      ...resumed,
-      ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
-      ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
-      ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
-      ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
-      ...omitUndefined({ accepted }),
-    });
-    return executeRun(
-      runtime,
-      options,
-      journal,
-      first,
-      taken.lock,
-      isFreshFromPause(unfinished, readTimeline(journal)) ? 'pause' : 'middle',
-    );
-  });
-}
-
-function formatRetryCommand(purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
-  if (typeof purpose === 'object') return formatRollbackCommand(purpose.request);
-  return purpose === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
-}
-
-const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
-
-/**
- * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.
- */
-function isFreshFromPause({ phase, pauses, steps }: RunState, timeline: Timeline): boolean {
-  if (phase === 'paused') return true;
-  const resumedAtMs = pauses.at(-1)?.endedAtMs;
-  if (resumedAtMs === undefined) return false;
-  const hasRunSince = (stepState: StepState): boolean =>
-    stepState.status !== 'waiting' &&
-    isAtOrAfter(timeline, stepState.status === 'done' ? stepState.endedAtMs : stepState.startedAtMs, resumedAtMs);
-  return ![...steps.values()].some(
-    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && hasRunSince(stepState),
-  );
-}
-
-/**
- * Runs `work` and then releases the cluster lock, with four exceptions:
- *
- * - If the local node is rebooting, the lock is kept so that no other run starts before the node is back.
- * - If a node is drained for manual maintenance, the lock is kept so that proxroll on other nodes starts nothing meanwhile.
- * - If a rollback takes over, the lock and the resume marker are kept for its run.
- * - If `work` throws, the lock is left to expire, because the last command (such as a reboot) may still take effect.
- */
-async function runThenReleaseLock(
-  store: StateStore,
-  lock: ClusterLock,
-  work: () => Promise<RunExecutionResult>,
-): Promise<RunExecutionResult> {
-  const outcome = await work();
-  if (outcome.kind === 'leaving' || (outcome.kind === 'paused' && findDrainedNode(outcome.state) !== undefined)) return outcome;
-  if (isHandedOver(outcome)) return outcome;
-  await lock.release();
-  // The marker of an ended run is removed last. If this process dies before the release, the marker makes the next one release the lock.
-  if (outcome.kind !== 'paused') await removeResumeMarker(store);
-  return outcome;
-}
-
-/**
- * Refuses a journal in which a newer release has planned steps that this release does not know.
- *
- * @throws JournalDamagedError
- */
-function assertKnownSteps({ state }: Journal, stages: Stages): void {
-  const unknownStep = [...state.steps.values()].find(({ step }) => findStepHandler(step, stages) === undefined);
-  if (unknownStep === undefined) return;
-  throw new JournalDamagedError(
-    state.run,
-    `the run includes step ${unknownStep.step.id}, but this release of proxroll does not support ${unknownStep.step.kind} steps; resume it with release ${state.version}, or cancel it there`,
-    state,
-  );
-}
-
-/** Takes the cluster lock for a new run. If that fails, it returns the reason as a blocking finding. */
-async function acquireLockForNewRun(
-  runtime: Runtime,
-  stop: AbortSignal,
-  initialState: ClusterState,
-  run: string,
-): Promise<ClusterLockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
-  try {
-    const advice = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
-    return await acquireClusterLock(runtime, initialState, { run }, { ...briefLockWait, stop, advice });
-  } catch (error) {
-    if (!(error instanceof PauseError)) throw error;
-    return { kind: 'blocked', findings: [{ check: 'quorum', severity: 'blocker', subject: 'cluster', ...error.reason }] };
-  }
-}
-
-/**
- * Waits until the cluster is reachable and its lock is acquired, so that a run can resume. The timeout allows for a node to reboot and
- * rejoin.
- *
- * @throws PauseError if the cluster or the lock is still unavailable at the timeout.
- */
-async function waitForClusterAndLock(
-  runtime: Runtime,
-  stop: AbortSignal,
-  journal: Journal,
-  retryCommand: string,
-): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
-  const { deadlines } = runtime.config;
-  const { node } = journal.state;
-  const wait = {
-    timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
-    stop,
-    onLongWait: ({ headline, evidence, advice }: PauseReason) =>
-      journal.record({ type: 'warned', subject: node, headline: `the run waits: ${headline} (${evidence})`, advice }),
-  };
-  const headline = `${node} cannot read the state of the cluster`;
-  const initialState = await retryTransientErrors(
-    { ...wait, headline, advice: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
-    () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
-    createWaitContext(runtime.ports.clock, { stop }),
-  );
-  const advice = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
-  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, advice }) };
 }

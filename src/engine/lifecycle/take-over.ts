@@ -3,7 +3,6 @@
  * From then on it survives a crash, and a request to pause or cancel applies to whichever of the two runs is active.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { listProtectedGuests } from '../../config/selector-problems.ts';
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -14,13 +13,12 @@ import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rol
 import { isReportedAsStopping } from '../../model/run/temporary-change.ts';
 import { planLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { findCounterAheadOfClock } from '../journal/counter.ts';
-import { Journal } from '../journal/journal.ts';
 import { findCompletedHandover, type RunState } from '../journal/run-state.ts';
-import { generateRunId, listRuns, readResumeMarker, readRun, writeFileToRunDirectory, writeResumeMarker } from '../journal/stored-runs.ts';
+import { generateRunId, listRuns, readResumeMarker, readRun, writeFileToRunDirectory } from '../journal/stored-runs.ts';
 import { findPlanByDigest } from '../planning/saved-plans.ts';
 import { createRollbackRuntime, type Runtime } from '../runtime.ts';
 import { collectAcceptancesAtStart } from '../safety/acceptances.ts';
+import { beginJournal } from './begin-journal.ts';
 import { planRollback } from './begin-rollback.ts';
 import type { RunExecutionResult, RunOptions } from './execute-run.ts';
 import { listChangesToHandOver } from './rollback-handover.ts';
@@ -94,14 +92,10 @@ export async function beginRunAfterHandover(
   const inherited = listChangesToHandOver(replaced, resolved);
   const openShutdowns = replaced.temporaryChanges.filter((change) => isReportedAsStopping(change) && !inherited.includes(change));
   const rollback = { ...rest, ...(inherited.length === 0 ? {} : { inherited }), ...(openShutdowns.length === 0 ? {} : { openShutdowns }) };
-  const protectedGuests = listProtectedGuests(runtime.config);
   const began = {
-    type: 'run.began' as const,
-    ...omitUndefined({ counter: await findCounterAheadOfClock(store, await store.list('plans'), clock.now()) }),
     run,
     node: replaced.node,
     bootId: replaced.bootId,
-    version: runtime.version,
     cluster: replaced.cluster,
     only: [rollback.node],
     ...omitUndefined({ approved, accepted, by }),
@@ -109,12 +103,8 @@ export async function beginRunAfterHandover(
     plan,
     findings,
     settings: listRunSettings(createRollbackRuntime(runtime, rollback)),
-    ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
   };
-  const journal = await Journal.begin(store, clock, began);
-  journal.listen(options.onEvent);
-  options.onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
-  await writeResumeMarker(store, run);
+  const journal = await beginJournal(runtime, began, options.onEvent);
   await writeFileToRunDirectory(store, run, 'plan.json', toStored(plan, planLayout));
   await journal.record({ type: 'plan.made', plan });
   await options.onReplaced?.(replaced);

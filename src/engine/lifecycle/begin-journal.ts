@@ -1,0 +1,29 @@
+/** Writes the first journal entry of a run, whether it begins on its own or takes over from another. */
+import { listProtectedGuests } from '../../config/selector-problems.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { RunEventPayload } from '../../model/run/event.ts';
+import { findCounterAheadOfClock } from '../journal/counter.ts';
+import { Journal } from '../journal/journal.ts';
+import { writeResumeMarker } from '../journal/stored-runs.ts';
+import type { RunEventListener } from '../run-context.ts';
+import type { Runtime } from '../runtime.ts';
+
+type RunBeginning = Omit<RunEventPayload<'run.began'>, 'type' | 'counter' | 'version' | 'protectedGuests'>;
+
+/** From then on, the run resumes after a crash. */
+export async function beginJournal(runtime: Runtime, beginning: RunBeginning, onEvent: RunEventListener): Promise<Journal> {
+  const { store, clock } = runtime.ports;
+  const protectedGuests = listProtectedGuests(runtime.config);
+  const began = {
+    type: 'run.began' as const,
+    ...omitUndefined({ counter: await findCounterAheadOfClock(store, await store.list('plans'), clock.now()) }),
+    version: runtime.version,
+    ...beginning,
+    ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
+  };
+  const journal = await Journal.begin(store, clock, began);
+  journal.listen(onEvent);
+  onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
+  await writeResumeMarker(store, began.run);
+  return journal;
+}

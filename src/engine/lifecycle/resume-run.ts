@@ -1,0 +1,161 @@
+/** Continues a run that has a journal: waits for the cluster, takes its lock and journals the resumption. */
+import { isDeepStrictEqual } from 'node:util';
+import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { PauseError, type PauseReason } from '../../model/run/pause.ts';
+import { getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
+import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
+import { clearControlRequest } from './control-requests.ts';
+import { Journal, JournalDamagedError } from '../journal/journal.ts';
+import { clearLastStartAttemptForRun } from './last-start.ts';
+import { acquireClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
+import { deleteUsedApproval } from '../planning/plan-run.ts';
+import { writeResumeMarker } from '../journal/stored-runs.ts';
+import type { Runtime, Stages } from '../runtime.ts';
+import type { RunState, StepState } from '../journal/run-state.ts';
+import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
+import { retryTransientErrors } from '../steps/retry.ts';
+import { collectAcceptancesAtResume } from '../safety/acceptances.ts';
+import { pauseWithoutClusterLock } from './pause-without-lock.ts';
+import { createWaitContext } from '../steps/wait.ts';
+import { isAtOrAfter, type Timeline } from '../../model/time/age.ts';
+import { readTimeline } from '../journal/timeline.ts';
+import { listRunSettings } from './run-settings.ts';
+import type { RollbackHandover } from '../../model/run/handover.ts';
+import { formatRollbackCommand } from '../../model/run/rollback.ts';
+
+import { runThenReleaseLock } from './release-run.ts';
+
+/**
+ * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
+ * state directory already keeps other processes from writing the journal.
+ *
+ * @param purpose - `begin` is for a rollback whose journal this process has just begun. A handover ends the run for its rollback.
+ */
+export async function resumeRun(
+  runtime: Runtime,
+  options: RunOptions,
+  unfinished: RunState,
+  purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover,
+): Promise<RunExecutionResult> {
+  const { store, clock } = runtime.ports;
+  const journal = await Journal.open(store, clock, unfinished.run);
+  if (purpose === 'resume') assertKnownSteps(journal, runtime.stages);
+  journal.listen(options.onEvent);
+  await deleteUsedApproval(runtime, unfinished, options.trigger);
+  // Resuming a paused run clears the pause request. If the run was interrupted instead, the request is kept, because the run has not
+  // handled it yet.
+  if (unfinished.phase === 'paused' && purpose === 'resume') await clearControlRequest(store);
+  let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
+  try {
+    ready = await waitForClusterAndLock(runtime, options.stop, journal, formatRetryCommand(purpose));
+  } catch (error) {
+    if (!(error instanceof PauseError)) throw error;
+    return pauseWithoutClusterLock(error, journal, store);
+  }
+  const { first, taken } = ready;
+  if (taken.kind === 'busy') return taken;
+  return runThenReleaseLock(store, taken.lock, async () => {
+    await writeResumeMarker(store, unfinished.run);
+    await clearLastStartAttemptForRun(store, unfinished);
+    if (purpose === 'cancel' || purpose === 'begin')
+      return executeRun(runtime, options, journal, first, taken.lock, purpose === 'cancel' ? 'cancelled' : 'beginning');
+    const resumed = {
+      type: 'run.resumed',
+      node: first.ownNode,
+      bootId: getNodeBootId(first, first.ownNode),
+      version: runtime.version,
+    } as const;
+    if (purpose !== 'resume') {
+      await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: purpose });
+      return executeRun(runtime, options, journal, first, taken.lock, 'middle');
+    }
+    const settings = listRunSettings(runtime);
+    const startsIgnoringWindows = unfinished.ignoreWindows !== true && mayIgnoreMaintenanceWindows(options.trigger);
+    const accepted = collectAcceptancesAtResume(runtime, options, unfinished, first);
+    await journal.record({
+      ...resumed,
+      ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
+      ...(unfinished.phase === 'paused' || startsIgnoringWindows || accepted !== undefined ? omitUndefined({ by: options.by }) : {}),
+      ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
+      ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
+      ...omitUndefined({ accepted }),
+    });
+    return executeRun(
+      runtime,
+      options,
+      journal,
+      first,
+      taken.lock,
+      isFreshFromPause(unfinished, readTimeline(journal)) ? 'pause' : 'middle',
+    );
+  });
+}
+
+function formatRetryCommand(purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
+  if (typeof purpose === 'object') return formatRollbackCommand(purpose.request);
+  return purpose === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
+}
+
+const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
+
+/**
+ * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.
+ */
+function isFreshFromPause({ phase, pauses, steps }: RunState, timeline: Timeline): boolean {
+  if (phase === 'paused') return true;
+  const resumedAtMs = pauses.at(-1)?.endedAtMs;
+  if (resumedAtMs === undefined) return false;
+  const hasRunSince = (stepState: StepState): boolean =>
+    stepState.status !== 'waiting' &&
+    isAtOrAfter(timeline, stepState.status === 'done' ? stepState.endedAtMs : stepState.startedAtMs, resumedAtMs);
+  return ![...steps.values()].some(
+    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && hasRunSince(stepState),
+  );
+}
+
+/**
+ * Refuses a journal in which a newer release has planned steps that this release does not know.
+ *
+ * @throws JournalDamagedError
+ */
+function assertKnownSteps({ state }: Journal, stages: Stages): void {
+  const unknownStep = [...state.steps.values()].find(({ step }) => findStepHandler(step, stages) === undefined);
+  if (unknownStep === undefined) return;
+  throw new JournalDamagedError(
+    state.run,
+    `the run includes step ${unknownStep.step.id}, but this release of proxroll does not support ${unknownStep.step.kind} steps; resume it with release ${state.version}, or cancel it there`,
+    state,
+  );
+}
+
+/**
+ * Waits until the cluster is reachable and its lock is acquired, so that a run can resume. The timeout allows for a node to reboot and
+ * rejoin.
+ *
+ * @throws PauseError if the cluster or the lock is still unavailable at the timeout.
+ */
+async function waitForClusterAndLock(
+  runtime: Runtime,
+  stop: AbortSignal,
+  journal: Journal,
+  retryCommand: string,
+): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
+  const { deadlines } = runtime.config;
+  const { node } = journal.state;
+  const wait = {
+    timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
+    stop,
+    onLongWait: ({ headline, evidence, advice }: PauseReason) =>
+      journal.record({ type: 'warned', subject: node, headline: `the run waits: ${headline} (${evidence})`, advice }),
+  };
+  const headline = `${node} cannot read the state of the cluster`;
+  const initialState = await retryTransientErrors(
+    { ...wait, headline, advice: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
+    () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
+    createWaitContext(runtime.ports.clock, { stop }),
+  );
+  const advice = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
+  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, advice }) };
+}
