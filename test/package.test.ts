@@ -91,7 +91,7 @@ test('a paused or blocked run shows as failed and is not restarted', () => {
 test('resumes the run of a service that was killed or hung, but not of one that exited or is being stopped', () => {
   const unit = directives('proxroll.service');
   const [, script = ''] = /^ExecStopPost=\/bin\/sh -c '(.*)'$/m.exec(unit.join('\n')) ?? [];
-  const echoing = `systemctl() { echo "$JOB"; }; ${script.replace('exec systemctl', 'echo systemctl').replaceAll('/usr/bin/', 'echo ')}`;
+  const echoing = `systemctl() { echo "$JOB"; }; timeout() { shift 2; "$@"; }; ${script.replace('exec systemctl', 'echo systemctl').replaceAll('/usr/bin/', 'echo ')}`;
   const after = (EXIT_CODE: string, EXIT_STATUS: string, JOB = '') =>
     execFileSync('/bin/sh', ['-c', echoing], { env: { EXIT_CODE, EXIT_STATUS, JOB, PROXROLL_ARGS: '-c /etc/a.yaml' }, encoding: 'utf8' });
   // The resume unit checks whether there is a run to resume.

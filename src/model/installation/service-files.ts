@@ -39,6 +39,7 @@ export const supportFiles: readonly SupportFile[] = [
   { source: 'debian/proxroll.sysusers', destination: systemUserFile },
   { source: 'debian/needrestart/proxroll.conf', destination: '/etc/needrestart/conf.d/proxroll.conf', isConfiguration: true },
   { source: 'share/problems.html', destination: '/usr/share/pve-docs/proxroll.html' },
+  sharedScript('unrecorded-kill'),
   ...['hooks/healthchecks', 'hooks/kubernetes-drain', 'hooks/wake-server'].map(sharedScript),
   ...['update/community-scripts', 'update/docker-compose', 'update/pihole'].map(sharedScript),
   ...['grafana/proxroll.json', 'prometheus/proxroll.rules.yml'].map(sharedFile),
