@@ -88,10 +88,10 @@ function drawGoodWeeks(stream: RandomStream, nodes: readonly string[], first: re
   let hadBlackout = false;
   const drawEvent = (hour: number, week: number): readonly Action[] => {
     const node = stream.pick([...nodes, ...first, ...first]);
-    // Any reboot restarts the lead node's trial, so that node is left alone in the last week.
-    if (node === lead && week === weeks - 2) return [];
     const kind = stream.pick(['reboot', 'reboot', 'reboot', 'reboot', 'shutdown', 'power', 'blackout', 'vacuum'] as const);
     if (kind === 'shutdown') return [at(hour, { person: 'stops-node', node }), at(hour + 2, { node, does: 'switched-on' })];
+    // A crash restarts the lead node's trial, and so does a reboot that has left its journal. No week would remain for another trial.
+    if (node === lead && week === weeks - 2) return [at(hour, { person: 'reboots-node', node })];
     // Only the journal of a node on another kernel shows that an outage was shared.
     if (kind === 'vacuum' && (!hadBlackout || first.includes(node))) return [at(hour, { node, journal: 'is-vacuumed' })];
     if (kind === 'blackout' && week === 0) {
@@ -108,11 +108,13 @@ function drawGoodWeeks(stream: RandomStream, nodes: readonly string[], first: re
   const hasSecondKernel = stream.chance(0.4);
   const packages = [{ name: `proxmox-kernel-${kernels[1]}-signed`, to: kernels[1].replace(/-pve$/, '') }];
   const kernel = kernels[hasSecondKernel ? 1 : 0];
+  const volatile = stream.chance(0.15) ? stream.pick(first) : undefined;
+  // A volatile journal cannot show that a reboot was no crash, so the lead node keeps its journal.
   return {
     intent: 'Reboots by people and power cuts must not keep a good kernel from any node',
     weeks,
     do: [
-      ...(stream.chance(0.15) ? [{ when: 'start', node: stream.pick(first), journal: 'is-volatile' }] : []),
+      ...(volatile === undefined || volatile === lead ? [] : [{ when: 'start', node: volatile, journal: 'is-volatile' }]),
       ...events,
       ...(hasSecondKernel ? [at(weekHours + 10, { apt: 'repository-moves', on: nodes, packages })] : []),
     ],

@@ -13,6 +13,8 @@ export interface SimJournaledBoot {
   firstEntryMs: number;
   endedAtMs?: number | undefined;
   markers: BootMarker[];
+  /** The uptime at the last entry about a shutdown. */
+  shutdownUptimeMs?: number;
 }
 
 export class SimBootJournals {
@@ -26,6 +28,7 @@ export class SimBootJournals {
       const node = nodes.find(({ name }) => name === event.node);
       const last = this.list(event.node).at(-1);
       if (node === undefined || last === undefined) return;
+      if (event.type !== 'node.up') last.shutdownUptimeMs = atMs - (node.kernelAtMs ?? node.bootedAtMs);
       if (event.type === 'node.asked-to-reboot') last.markers.push('shutdown-requested');
       else if (event.type === 'node.down') {
         last.endedAtMs = node.getWallTimeMs(atMs);

@@ -34,17 +34,23 @@ function getStartMs({ processes }: RunHistory): number {
   return processes[0]?.atMs ?? 0;
 }
 
-/** A later kernel counts too, because a node may lag behind by a whole series. */
+/** A later kernel counts too, because a node may lag behind by a whole series. A crash or another kernel restarts the count. */
 function hasRunLongEnough(lead: SimNode, kernel: string, ms: number, index: number, history: RunHistory): boolean {
+  let running = lead.spec.kernel ?? defaultKernelByPveMajor[lead.pve];
   // A world's nodes have been up for at least 30 days when it starts.
-  let boot: { readonly kernel: string; readonly atMs: number } | undefined = {
-    kernel: lead.spec.kernel ?? defaultKernelByPveMajor[lead.pve],
-    atMs: getStartMs(history) - 30 * dayMs,
-  };
+  let upSinceMs: number | undefined = getStartMs(history) - 30 * dayMs;
+  let earlierMs = 0;
   for (const { event, atMs } of history.facts.slice(0, index + 1)) {
-    if (boot !== undefined && compareKernelsNaturally(boot.kernel, kernel) >= 0 && atMs - boot.atMs >= ms) return true;
-    if (event.type === 'node.down' && event.node === lead.name) boot = undefined;
-    if (event.type === 'node.up' && event.node === lead.name) boot = { kernel: event.kernel, atMs };
+    const ranMs: number = earlierMs + atMs - (upSinceMs ?? atMs);
+    if (compareKernelsNaturally(running, kernel) >= 0 && ranMs >= ms) return true;
+    if (event.type === 'node.down' && event.node === lead.name) {
+      earlierMs = event.how === 'reboot' || event.how === 'shutdown' ? ranMs : 0;
+      upSinceMs = undefined;
+    }
+    if (event.type === 'node.up' && event.node === lead.name) {
+      if (event.kernel !== running) earlierMs = 0;
+      [running, upSinceMs] = [event.kernel, atMs];
+    }
   }
   return false;
 }

@@ -1,8 +1,9 @@
 /**
  * Decides which kernels have proved themselves on the lead node. Some faults show only after days under load, so the other nodes take a
- * kernel only after the lead node has run that version for `lead_days` without a reboot, and while the verdict on its health finds nothing.
+ * kernel only after the lead node has run that version for `lead_days` without a crash, and while the verdict on its health finds nothing.
  */
 import assert from 'node:assert/strict';
+import type { BootHistory } from '../model/cluster/boot-history.ts';
 import {
   findNewestProxmoxKernel,
   getKernelSeries,
@@ -21,6 +22,7 @@ import { getKernelRejectionTarget } from '../model/packages/rejection.ts';
 
 export interface LeadNodeObservation {
   readonly kernel: string;
+  /** The kernel's boot id, which a soft reboot does not change. */
   readonly bootId: string;
   /** Nobody can set the uptime, so a change of the clock does not shorten a trial. */
   readonly uptimeMs: number;
@@ -33,14 +35,15 @@ export interface LeadNodeObservation {
 export interface LeadNodeRecord {
   readonly kernel: string;
   readonly bootId: string;
-  /** The uptime at which the trial began. */
+  /** The uptime at which the trial began. It is negative if earlier boots count too. */
   readonly startUptimeMs: number;
+  /** True if the trial began again, because a boot of this kernel is not known to have ended with a shutdown. */
   readonly hasRebooted: boolean;
   /** The new errors that the verdict has found with this kernel, in any boot. */
   readonly newErrors: readonly string[];
   /** Those of the kernels before it, which the other nodes have never got. */
   readonly earlierErrors: readonly string[];
-  /** The most whole days that each recent kernel has run without a reboot or damage, oldest kernel first. */
+  /** The most whole days that each recent kernel has run without a crash or damage, oldest kernel first. */
   readonly cleanRuns: readonly { readonly kernel: string; readonly days: number }[];
 }
 
@@ -48,7 +51,12 @@ const dayMs = 86_400_000;
 const maxErrors = 500;
 const maxCleanRuns = 10;
 
-export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, observed: LeadNodeObservation): LeadNodeRecord {
+/** @param history - The node's boots, which are needed only if it has rebooted. Without them, a reboot may have been a crash. */
+export function advanceLeadNodeRecord(
+  previous: LeadNodeRecord | undefined,
+  observed: LeadNodeObservation,
+  history: BootHistory = [],
+): LeadNodeRecord {
   const { kernel, bootId, uptimeMs, hasKernelErrors } = observed;
   // Without a record, errors cannot be told from those of earlier kernels, so the trial of a kernel that has any begins now.
   const earlier = previous ?? {
@@ -61,11 +69,22 @@ export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, obse
     cleanRuns: [],
   };
   const isSameKernel = earlier.kernel === kernel;
-  const isSameBoot = earlier.bootId === bootId;
-  const hasRebooted = isSameKernel && (earlier.hasRebooted || !isSameBoot);
+  const { startUptimeMs, hasRebooted } =
+    earlier.bootId === bootId
+      ? { startUptimeMs: Math.min(earlier.startUptimeMs, uptimeMs), hasRebooted: isSameKernel && earlier.hasRebooted }
+      : continueTrial(
+          earlier,
+          kernel,
+          history.slice(
+            0,
+            Math.max(
+              0,
+              history.findIndex((boot) => boot.bootId === bootId),
+            ),
+          ),
+        );
   const newErrors = isSameKernel ? earlier.newErrors : [];
   const earlierErrors = [...new Set([...earlier.earlierErrors, ...(isSameKernel ? [] : earlier.newErrors)])];
-  const startUptimeMs = isSameBoot ? Math.min(earlier.startUptimeMs, uptimeMs) : 0;
   const days = Math.max(Math.floor((uptimeMs - startUptimeMs) / dayMs), findCleanDays(earlier, kernel));
   return {
     kernel,
@@ -80,6 +99,26 @@ export function advanceLeadNodeRecord(previous: LeadNodeRecord | undefined, obse
       ...(newErrors.length === 0 ? [{ kernel, days }] : []),
     ],
   };
+}
+
+type TrialStart = Pick<LeadNodeRecord, 'startUptimeMs' | 'hasRebooted'>;
+
+/**
+ * Adds up the uptimes of the kernel's latest boots, back to the recorded one or to the first that did not end with a shutdown.
+ *
+ * @param ended - The boots before the present one.
+ */
+function continueTrial(earlier: LeadNodeRecord, kernel: string, ended: BootHistory): TrialStart {
+  let startUptimeMs = 0;
+  for (const boot of [...ended].reverse()) {
+    const isRecorded = boot.bootId === earlier.bootId;
+    // The journal may have lost the start of a long boot, and with it the kernel's name.
+    if ((isRecorded ? earlier.kernel : boot.kernel) !== kernel) break;
+    if (boot.finalUptimeMs === undefined) return { startUptimeMs, hasRebooted: true };
+    startUptimeMs -= boot.finalUptimeMs;
+    if (isRecorded) return { startUptimeMs: startUptimeMs + earlier.startUptimeMs, hasRebooted: earlier.hasRebooted };
+  }
+  return { startUptimeMs, hasRebooted: earlier.kernel === kernel };
 }
 
 function findCleanDays({ cleanRuns }: LeadNodeRecord, kernel: string): number {
@@ -119,8 +158,8 @@ export function judgeLeadNode(facts: LeadNodeFacts, { aheadMs = 0, decided }: Ke
   }
   // A lead node that does not answer may be down because of its kernel.
   if (trial.state === 'unknown') return { trial, decision: { node } };
-  // If the lead node changed its kernel more often than every `lead_days`, none would ever pass. After a reboot it does take the next one,
-  // which may fix a crash.
+  // If the lead node changed its kernel more often than every `lead_days`, none would ever pass. After a crash it does take the next one,
+  // which may fix that.
   const keepsKernel = trial.state === 'running' && !trial.hasRebooted && observed.known && observed.value.isAwaited;
   const passedKernel = trial.state === 'passed' ? trial.kernel : passed.at(-1);
   return { trial, decision: { node, ...omitUndefined({ passedKernel, keptKernel: keepsKernel ? trial.kernel : undefined }) } };

@@ -11,6 +11,7 @@ import {
   type LeadNodeObservation,
   type LeadNodeRecord,
 } from '../../src/gates/lead-node.ts';
+import type { JournaledBoot } from '../../src/model/cluster/boot-history.ts';
 import type { KernelWaitPolicy, LeadNodeDecision } from '../../src/model/cluster/kernel-waits.ts';
 import type { HostFacts } from '../../src/model/cluster/node.ts';
 import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
@@ -94,7 +95,7 @@ const rows: readonly Row[] = [
   ['exactly the configured days are enough before the next kernel', [old, [k5, 'b', 5], [k6, 'c', 0]], 'running', k5, k6],
   ['exactly the configured days are enough before a reboot', [old, [k5, 'b', 5], [k5, 'c', 0]], 'passed', k5],
   ['a kernel that was replaced early never passes', [old, [k5, 'b', 4], [k6, 'c', 2]], 'running', k4, k6],
-  ['a reboot restarts the count, and frees the lead node', [old, [k5, 'b', 4], [k5, 'c', 3], [k5, 'c', 4]], 'running', k4],
+  ['an unexplained reboot restarts the count, and frees the lead node', [old, [k5, 'b', 4], [k5, 'c', 3], [k5, 'c', 4]], 'running', k4],
   ['it can still pass after a reboot', [old, [k5, 'b', 4], [k5, 'c', 5]], 'passed', k5],
   ['a reboot does not count against the next kernel', [old, booted, [k5, 'c', 1], [k6, 'd', 1]], 'running', k4, k6],
   ['a kernel that nobody waits for is not kept', [old, [k5, 'b', 1, { isAwaited: false }]], 'running', k4],
@@ -189,6 +190,81 @@ for (const [title, looks, state, passed, kept, policy] of rows)
   test(`lead node: ${title}`, () => {
     const { trial, decision } = judge(looks, policy);
     assert.deepEqual([trial.state, decision.node, decision.passedKernel, decision.keptKernel], [state, 'pve2', passed, kept]);
+  });
+
+type EndedBoot = readonly [bootId: string, kernel: string | undefined, shutDownAfterDays?: number];
+
+const bootRows: readonly (readonly [title: string, recorded: Look, ended: readonly EndedBoot[], days: number, hasRebooted: boolean])[] = [
+  [
+    'adds a boot that was shut down',
+    booted,
+    [
+      ['a', k4, 30],
+      ['b', k5, 2],
+    ],
+    3,
+    false,
+  ],
+  ['adds a recorded boot whose start has left the journal', booted, [['b', undefined, 2]], 3, false],
+  [
+    'adds boots that were never observed',
+    old,
+    [
+      ['a', k4, 30],
+      ['b', k5, 2],
+      ['c', k5, 1],
+    ],
+    4,
+    false,
+  ],
+  ['leaves out the time before it began', [k5, 'b', 6, hang], [['b', k5, 8]], 3, false],
+  [
+    'begins again after a crash',
+    booted,
+    [
+      ['b', k5, 2],
+      ['c', k5],
+      ['d', k5, 1],
+    ],
+    2,
+    true,
+  ],
+  [
+    'begins again after a crash of a boot that was never observed',
+    old,
+    [
+      ['a', k4, 30],
+      ['b', k5],
+    ],
+    1,
+    true,
+  ],
+  [
+    'begins again after a boot of an unknown kernel',
+    booted,
+    [
+      ['b', k5, 2],
+      ['c', undefined, 1],
+    ],
+    1,
+    true,
+  ],
+  ['begins again if the recorded boot has left the journal', booted, [['c', k5, 1]], 2, true],
+];
+
+for (const [title, recorded, ended, days, hasRebooted] of bootRows)
+  test(`the trial ${title}`, () => {
+    const history = [...ended, ['now', k5] as EndedBoot].map(([bootId, kernel, upDays]): JournaledBoot => ({
+      bootId,
+      firstEntryMs: 0,
+      lastEntryMs: 0,
+      ...(kernel === undefined ? {} : { kernel }),
+      ...(upDays === undefined ? { ending: 'abrupt' } : { ending: 'orderly', finalUptimeMs: upDays * dayMs }),
+    }));
+    const observed = toObservation([k5, 'now', 1]);
+    const record = advanceLeadNodeRecord(advanceLeadNodeRecord(undefined, toObservation(recorded)), observed, history);
+    const { trial } = judgeLeadNode({ node: 'pve2', leadDays: 5, observed: knownValue(observed), record, damage: [] }, {});
+    assert.deepEqual(trial, { state: 'running', kernel: k5, ranMs: days * dayMs, hasRebooted });
   });
 
 test('a lead node that is off vouches for nothing, except within a run that may be rebooting it', () => {

@@ -50,7 +50,10 @@ function printBootEntries(process: SimProcess): number {
     return process.stdout === '' ? 1 : 0;
   }
   for (const boot of boots)
-    for (const { id, match = `MESSAGE_ID=${id}` } of boot.markers.map((marker) => markerEntries[marker]))
-      if (argv.includes(match)) process.out(JSON.stringify({ _BOOT_ID: boot.id, MESSAGE_ID: id }));
+    for (const marker of boot.markers) {
+      const { id, match = `MESSAGE_ID=${id}` } = markerEntries[marker];
+      const uptimeUs = Math.round((marker === 'journal-started' ? 1000 : (boot.shutdownUptimeMs ?? 0)) * 1000);
+      if (argv.includes(match)) process.out(JSON.stringify({ _BOOT_ID: boot.id, MESSAGE_ID: id, __MONOTONIC_TIMESTAMP: String(uptimeUs) }));
+    }
   return 0;
 }

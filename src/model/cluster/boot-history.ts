@@ -11,6 +11,8 @@ export interface JournaledBoot {
   readonly lastEntryMs: number;
   /** A boot is `abrupt` if no shutdown follows its start, which is also true of the current boot. */
   readonly ending: 'orderly' | 'abrupt' | 'unknown';
+  /** The uptime at which an `orderly` boot was shut down. Unlike the times above, it does not depend on the clock. */
+  readonly finalUptimeMs?: number;
 }
 
 /** The boots that the journal still has, oldest first. */

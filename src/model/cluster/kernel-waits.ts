@@ -34,7 +34,7 @@ export type LeadNodeTrial =
   | { readonly state: 'unknown'; readonly why: string }
   /** `errors` are new kernel errors, and `problems` are any other damage. */
   | { readonly state: 'failed'; readonly kernel: string; readonly errors: readonly string[]; readonly problems: readonly string[] }
-  /** `ranMs` counts from the last boot. */
+  /** `ranMs` adds up the boots since the last possible crash, and `hasRebooted` is true if there was one. */
   | { readonly state: 'running' | 'passed'; readonly kernel: string; readonly ranMs: number; readonly hasRebooted: boolean };
 
 export interface LeadNodeStatus {

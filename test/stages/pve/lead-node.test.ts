@@ -29,6 +29,28 @@ expect: { run: finished, nodes: { pve2: { kernel: ${kernel} }, pve3: { kernel: $
     assert.match(log.find((line) => line.includes('pve3/upgrade: done')) ?? 'pve3 was not upgraded', /^T\+168:/);
   });
 
+for (const [title, actions, expected] of [
+  ['follow after a reboot by a person', ['+4d after start, person: reboots-node'], kernel],
+  ['follow after several reboots', ['+2d after start, person: reboots-node', '+6d after start, person: reboots-node'], kernel],
+  ['wait after a crash', ['+4d after start, does: power-cycles'], old],
+  ['wait after a crash that a reboot follows', ['+3d after start, does: power-cycles', '+4d after start, person: reboots-node'], old],
+  ['wait after a reboot that the journal does not show', ['start, journal: is-volatile', '+4d after start, person: reboots-node'], old],
+  ['do not count the days for which it was off', ['+1d after start, person: stops-node', '+4d after start, does: switched-on'], old],
+] as const)
+  test(`with a lead node, the other nodes ${title}`, async () => {
+    await runInlineScenario(`
+intent: Only a crash of the lead node must restart its trial
+world: three-nodes
+due: []
+trigger: timer
+weeks: 2
+config: { lead_node: pve2 }
+nodes: { pve2: { new-kernel: ${kernel} }, pve3: { new-kernel: ${kernel} } }
+do: [${actions.map((action) => `{ when: ${action}, node: pve2 }`).join(', ')}]
+expect: { run: finished, nodes: { pve2: { kernel: ${kernel} }, pve3: { kernel: ${expected} } } }
+`);
+  });
+
 for (const [title, knownErrors, newErrors, kernelErrors, state] of [
   ['a known error stays known', [hang], [], [hang], 'passed'],
   ['any other error is new', [], [], [hang], 'failed'],

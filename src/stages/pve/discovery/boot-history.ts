@@ -32,6 +32,6 @@ export async function readBootFindings(
   return findUnexplainedBoots(boots, history.value, others);
 }
 
-function tryReadBootHistory(hostShell: HostShell): Promise<QueryResult<BootHistory>> {
+export function tryReadBootHistory(hostShell: HostShell): Promise<QueryResult<BootHistory>> {
   return readBootHistory(hostShell).catch(errorToUnknownQueryResult);
 }

@@ -123,12 +123,12 @@ function getLeadNodeContext({ config, ports: { store } }: WaitRuntime, policy: K
  */
 export async function readWithLeadNodeReview(
   read: (lead?: LeadNodeStatus) => Promise<ClusterState>,
-  runtime: WaitRuntime,
+  runtime: WaitRuntime & { readonly ports: Pick<Ports, 'shell'> },
   previous: ClusterState | undefined,
 ): Promise<ClusterState> {
   const cluster = await read();
   const context = getLeadNodeContext(runtime, continueKernelPolicy(runtime.config, previous));
-  const lead = context && (await reviewLeadNode(cluster, context));
+  const lead = context && (await reviewLeadNode(cluster, runtime.ports.shell, context));
   if (lead === undefined) return cluster;
   return isDeepStrictEqual(lead.decision, cluster.kernelDecisions?.lead) ? { ...cluster, leadNodeTrial: lead.trial } : read(lead);
 }

@@ -1,17 +1,29 @@
 /** Follows the lead node's kernels in a file in the state folder. Every look at the cluster updates it, including the daily refresh. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
+import { getKernelBootId } from '../../../clients/linux/host.ts';
 import type { Config } from '../../../config/schema.ts';
 import { readJsonFile } from '../../../engine/json-file.ts';
 import { chooseLeadNodeReference, reviewLeadNodeHealth } from '../../../gates/lead-node-health.ts';
 import { advanceLeadNodeRecord, hasKernelOrLater, judgeLeadNode, type LeadNodeObservation } from '../../../gates/lead-node.ts';
+import type { BootHistory } from '../../../model/cluster/boot-history.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { KernelWaitPolicy, LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import {
+  combineQueryResults,
+  knownValue,
+  mapQueryResult,
+  unknownValue,
+  valueOrDefault,
+  type QueryResult,
+} from '../../../model/query-result.ts';
+import type { Shell } from '../../../ports/shell.ts';
 import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
 import { isNodeExcluded } from '../../../config/node-settings.ts';
+import { tryReadBootHistory } from './boot-history.ts';
 import { buildNodeHealthBaseline } from './node-selectors.ts';
 import { baselineSchema } from './update-trials.ts';
 
@@ -40,7 +52,7 @@ export interface LeadNodeContext {
 }
 
 /**
- * Judges the lead node by its boots alone, which are known early in a look at the cluster. It stores nothing.
+ * Judges the lead node by its present boot alone, which are known early in a look at the cluster. It stores nothing.
  *
  * @returns `undefined` if the run does not wait for the lead node.
  */
@@ -55,10 +67,14 @@ export async function predictLeadNodeStatus(hosts: FactsByNode, context: LeadNod
  *
  * @returns `undefined` if the run does not wait for the lead node.
  */
-export async function reviewLeadNode(cluster: ClusterState, context: LeadNodeContext): Promise<LeadNodeStatus | undefined> {
+export async function reviewLeadNode(cluster: ClusterState, shell: Shell, context: LeadNodeContext): Promise<LeadNodeStatus | undefined> {
   const { node, config, policy, store } = context;
   const hosts = cluster.nodes.map(({ name, host }) => [name, host.answered ? knownValue(host.facts) : describeSilence(host.why)] as const);
-  const { stored, observed, record } = await readAndAdvanceRecord(new Map(hosts), context);
+  const readBoots = async () => {
+    const host = buildNodeConnectionTarget(getNodeOrThrow(cluster, node), cluster.ownNode);
+    return valueOrDefault(await tryReadBootHistory({ shell, host }), []);
+  };
+  const { stored, observed, record } = await readAndAdvanceRecord(new Map(hosts), context, readBoots);
   const facts = { node, leadDays: config.lead_days, observed };
   if (!observed.known || record === undefined)
     return isSkipped(policy) ? undefined : judgeLeadNode({ ...facts, record, damage: [] }, policy);
@@ -84,10 +100,14 @@ function getPath(node: string): string {
   return `lead-nodes/${node}.json`;
 }
 
-async function readAndAdvanceRecord(hosts: FactsByNode, { node, config, store }: LeadNodeContext) {
+/** Reading a large journal takes seconds, so `readBoots` is called only once after each reboot. */
+async function readAndAdvanceRecord(hosts: FactsByNode, { node, config, store }: LeadNodeContext, readBoots?: () => Promise<BootHistory>) {
   const stored = await readJsonFile(store, getPath(node), fileSchema);
   const observed = observeLeadNode(node, hosts, config);
-  return { stored, observed, record: observed.known ? advanceLeadNodeRecord(stored, observed.value) : stored };
+  if (!observed.known) return { stored, observed, record: stored };
+  const previous = stored && { ...stored, bootId: getKernelBootId(stored.bootId) };
+  const hasRebooted = previous !== undefined && previous.bootId !== observed.value.bootId;
+  return { stored, observed, record: advanceLeadNodeRecord(previous, observed.value, hasRebooted ? await readBoots?.() : undefined) };
 }
 
 function observeLeadNode(node: string, hosts: FactsByNode, config: Config): QueryResult<LeadNodeObservation> {
@@ -100,7 +120,7 @@ function observeLeadNode(node: string, hosts: FactsByNode, config: Config): Quer
     !other.known || !other.value.kernel.known || !hasKernelOrLater(other.value.kernel.value.installed, running);
   return mapQueryResult(combineQueryResults({ kernel, bootId, uptimeS, kernelErrors }), (facts) => ({
     kernel: facts.kernel.running,
-    bootId: facts.bootId,
+    bootId: getKernelBootId(facts.bootId),
     uptimeMs: facts.uptimeS * 1000,
     hasKernelErrors: facts.kernelErrors.length > 0,
     isAwaited: followers.some(([, other]) => mayLack(other, facts.kernel.running)),

@@ -103,7 +103,7 @@ function findLeadObstacle(node: string, { kernel, hold }: HostFacts, trial: Know
     return `${node} got worse on kernel ${trial.kernel}: ${trial.problems.join('; ')}`;
   if (trial.state === 'failed') return `${node} has logged new errors with kernel ${trial.kernel}: ${trial.errors.slice(0, 3).join('; ')}`;
   if (trial.state === 'running' && trial.hasRebooted)
-    return `${node} has rebooted with kernel ${trial.kernel}, so the count began again; it has been up for ${formatDays(trial.ranMs)}`;
+    return `${node} has rebooted with kernel ${trial.kernel} and its journal shows no shutdown, so the count began again; it has since run for ${formatDays(trial.ranMs)}`;
   if (kernel.known && kernel.value.pinned) return `${node} is pinned to kernel ${kernel.value.expected}, so it boots no new one`;
   if (hold.known && hold.value !== 'none') return `${node} is held by ${hold.value.path}, so it gets no new kernel`;
   return neverReboots && trial.state === 'passed' ? `reboot is set to never, so you have to boot the new kernel on ${node}` : undefined;

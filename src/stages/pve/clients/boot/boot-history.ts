@@ -41,13 +41,26 @@ export const journalBootsQuery: Query<readonly Omit<JournaledBoot, 'kernel' | 'e
     })),
 );
 
-const markerSchema = z.object({ _BOOT_ID: bootIdSchema, MESSAGE_ID: z.string().optional() });
+/** The journal prints the uptime of each entry in microseconds, whichever fields are selected. */
+const markerSchema = z.object({
+  _BOOT_ID: bootIdSchema,
+  MESSAGE_ID: z.string().optional(),
+  __MONOTONIC_TIMESTAMP: z.string().regex(/^\d{1,16}$/),
+});
+
+type BootEnding = Pick<JournaledBoot, 'ending' | 'finalUptimeMs'>;
+
+function toBootEnding({ MESSAGE_ID: id, __MONOTONIC_TIMESTAMP: uptimeUs }: z.infer<typeof markerSchema>): BootEnding {
+  return id === messageIds.journalStarted
+    ? { ending: 'abrupt' }
+    : { ending: 'orderly', finalUptimeMs: Math.floor(Number(uptimeUs) / 1000) };
+}
 
 /**
  * Reads how each boot ended. The last marker decides, because the journal starts again after a soft reboot or an upgrade of systemd.
  * Each sign of a shutdown can be missing: `systemctl reboot --force` bypasses logind, and a separate `/var` is unmounted early.
  */
-export const bootEndingsQuery: Query<ReadonlyMap<string, 'orderly' | 'abrupt'>> = textQuery(
+export const bootEndingsQuery: Query<ReadonlyMap<string, BootEnding>> = textQuery(
   journalctl(
     '--output-fields=MESSAGE_ID',
     `--lines=${maxBoots * 6}`,
@@ -59,7 +72,7 @@ export const bootEndingsQuery: Query<ReadonlyMap<string, 'orderly' | 'abrupt'>> 
     new Map(
       nonEmptyLines(text)
         .map((line) => parseJsonOutput(markerSchema, line, source))
-        .map((marker) => [marker._BOOT_ID, marker.MESSAGE_ID === messageIds.journalStarted ? 'abrupt' : 'orderly']),
+        .map((marker) => [marker._BOOT_ID, toBootEnding(marker)]),
     ),
 );
 
@@ -86,7 +99,7 @@ export async function readBootHistory(hostShell: HostShell): Promise<QueryResult
     boots.map((boot) => ({
       ...boot,
       ...omitUndefined({ kernel: kernels.get(boot.bootId) }),
-      ending: endings.get(boot.bootId) ?? 'unknown',
+      ...(endings.get(boot.bootId) ?? { ending: 'unknown' }),
     })),
   );
 }

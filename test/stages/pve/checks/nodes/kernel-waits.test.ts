@@ -151,7 +151,7 @@ testFindings('lead-node', [
   [
     'warns that a reboot restarted the count',
     leading({ ...counting, hasRebooted: true }),
-    /^warning .*\| pve3 has rebooted .* up for 2 days \|/,
+    /^warning .*\| pve3 has rebooted .* shows no shutdown, .* run for 2 days \|/,
   ],
   ['ignores a reboot once the kernel has passed', leading({ ...passed, hasRebooted: true }), /^info pve3: /],
   [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../../../src/clients/core/command.ts';
-import { bootKernelsQuery, readBootHistory } from '../../../../../src/stages/pve/clients/boot/boot-history.ts';
+import { bootEndingsQuery, bootKernelsQuery, readBootHistory } from '../../../../../src/stages/pve/clients/boot/boot-history.ts';
 import { parsed } from '../../../../clients/command-results.ts';
 import { createReplayShell, readRecording } from '../../../../recorded.ts';
 
@@ -28,6 +28,11 @@ for (const [system, firstBootId, endings] of recordedEndings) {
     assert.deepEqual([...parsed(bootKernelsQuery, stdout).values()], ['6.17.4-2-pve']);
   });
 }
+
+test('the uptime at the end of a boot is that of its last entry about the shutdown', () => {
+  const endings = parsed(bootEndingsQuery, readRecording('journal', 'debian-13-endings').stdout);
+  assert.deepEqual([...endings.values()].slice(0, 2), [{ ending: 'orderly', finalUptimeMs: 2940 }, { ending: 'abrupt' }]);
+});
 
 test('a journal that cannot be opened is not taken for one without banners', () => {
   assert.throws(() => parsed(bootKernelsQuery, '', { exitCode: 1, stderr: 'Failed to open journal\n' }), CommandFailedError);
