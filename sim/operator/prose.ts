@@ -41,7 +41,10 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/^reboot \S+ \(this stops its guests\)/, rebootByHand],
   [/^shut each one down from inside/, shutDownFromInside],
   [/^reboot (\S+)$/, ({ nodes, context }) => nodes.map((node) => act(() => context.world.boot.cutPower(node, 'power', true)))],
-  [/^stop it$/, ({ problem, context }) => stopGuests(problem.headline.match(/(?:vm|ct) \d+[^;]* keeps /g)?.join() ?? '', context)],
+  [
+    /^stop (?:it|them)$/,
+    ({ problem, context }) => stopGuests(problem.headline.match(/(?:vm|ct) \d+[^;]* keeps? /g)?.join() ?? '', context),
+  ],
   [
     /^stop those guests/,
     ({ problem, context }) => stopGuests(problem.evidence.match(/its server is [^;]+; [^;]+/g)?.join() ?? '', context),

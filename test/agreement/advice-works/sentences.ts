@@ -258,7 +258,7 @@ const guestSentences: readonly Sentence[] = [
         replicas: { ...replicas, ...Object.fromEntries(split(words[0]).map((node) => [node, { ageMs: 60_000 }])) },
       })),
   ],
-  [/stop it\b/, (site, { vmids }) => stopGuests(site, vmids)],
+  [/stop (?:it|them)\b/, (site, { vmids }) => stopGuests(site, vmids)],
   [/stop those guests before the run/, (site, { problem }) => stopGuests(site, listVmids(problem.evidence))],
   [/shut down (.*?) before the run/, (site, { words }) => stopGuests(site, listVmids(words[0] ?? ''))],
   [
@@ -286,7 +286,7 @@ const guestSentences: readonly Sentence[] = [
     (site, { vmids }) => editGuests(site, vmids, ({ inside }) => ({ inside: { ...inside, work: [] } })),
   ],
   [/start the guest/, (site, { vmids }) => editGuests(site, vmids, () => ({ status: 'running' }))],
-  [/remove it from HA/, (site, { vmids }) => editGuests(removeHaRules(site, vmids), vmids, () => ({ ha: { state: 'ignored' } }))],
+  [/remove (?:it|them) from HA/, (site, { vmids }) => editGuests(removeHaRules(site, vmids), vmids, () => ({ ha: { state: 'ignored' } }))],
   [
     /remove that file to let proxroll patch the machine again/,
     (site, { problem: { title, evidence } }) => ({

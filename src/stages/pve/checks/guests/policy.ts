@@ -4,7 +4,7 @@
  */
 import { formatList } from '../../../../model/text/format.ts';
 import type { Config } from '../../../../config/schema.ts';
-import { formatSuggestedFixes, maxSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatSuggestedFixes, maxSuggestedFixes, type FindingSeverity, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import {
@@ -28,62 +28,106 @@ import {
 } from '../check-context.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 import { keepsGuestInPlace, suggestHoldingBackReboots } from './held-reboots.ts';
+import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 
 export const checkGuestPolicy: PreflightCheck = (context) => {
-  const { config, cluster } = context;
-  if (cluster.membership.kind === 'lone') return checkStandaloneNode(context);
-  return context.checkedNodes.flatMap((node) =>
-    listActiveGuests(cluster, node.name).flatMap((guest): PreflightCheckFindings => {
-      const toFinding = (headline: string, evidence: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => {
-        const common = { severity: getSeverityOfGuestProblem(guest, context), subject: formatGuestTitle(guest) };
-        return { ...common, headline: `${formatGuestTitle(guest)} ${headline}`, evidence, advice: formatSuggestedFixes(fixes), fixes };
-      };
-      const setting = resolveGuestPolicy(guest, config);
-      const locate = (selector: string) => formatConfigKeyWithLocation(config, ['guests', 'policy', selector]);
-      if (setting.kind === 'unknown')
-        return toFinding(`runs on ${node.name}, and its policy is unknown`, `cannot tell whether ${locate(setting.selector)} applies`, [
-          { how: `wait until ${node.name} reports the guest` },
-          { how: `set guests.policy.${guest.vmid}` },
-        ]);
-      if (setting.kind === 'conflict')
-        return toFinding(
-          `runs on ${node.name}, and its tags select conflicting policies in guests.policy`,
-          formatList(setting.entries.map(({ selector, value }) => `${locate(selector)} is ${value}`)),
-          suggestWorkingPolicies(guest, context).slice(0, maxSuggestedFixes),
-        );
-      const policy = getGuestPolicy(guest, config);
-      if (policy === 'block' && !keepsGuestInPlace(guest, context))
-        return toFinding(
-          `keeps ${node.name} from rebooting`,
-          `its policy is block${formatPolicySource(guest, config)}`,
-          suggestUnblocking(guest, context),
-        );
-      if (policy === 'leave' && isHaManagedGuest(guest, cluster))
-        return toFinding(
-          `on ${node.name} is an HA resource, so the HA manager would move it despite its policy`,
-          'its policy is leave, which means that it should stay on its node',
-          [{ how: 'remove it from HA' }, ...suggestWorkingPolicies(guest, context).slice(0, maxSuggestedFixes - 1)],
-        );
-      return [];
-    }),
-  );
+  if (context.cluster.membership.kind === 'lone') return checkStandaloneNode(context);
+  return context.checkedNodes.flatMap(({ name }) => {
+    const groups = new Map<string, { readonly problem: PolicyProblem; readonly guests: readonly GuestFacts[] }>();
+    for (const guest of listActiveGuests(context.cluster, name)) {
+      const problem = findPolicyProblem(guest, context);
+      const key = JSON.stringify(problem);
+      if (problem !== undefined) groups.set(key, { problem, guests: [...(groups.get(key)?.guests ?? []), guest] });
+    }
+    return [...groups.values()].map(({ problem, guests }) => describePolicyProblem(problem, guests, name, context));
+  });
 };
 
-/** Stopping a guest that provides a vote, a route or a storage to the cluster would only cause the next refusal. */
-function suggestUnblocking(guest: GuestFacts, context: PreflightContext): readonly SuggestedFix[] {
-  const { cluster } = context;
-  const identity = guestToMachineIdentity(guest);
-  const isNeeded =
-    providesQuorumVote(identity, cluster) ||
-    isClusterRouter(guest.vmid, cluster) ||
-    listStoragesProvidedByMachine(identity, cluster).length > 0;
-  const settings = [...suggestWorkingPolicies(guest, context).slice(0, 1), ...suggestHoldingBackReboots([guest], context)];
-  return isNeeded && settings.length > 0 ? settings : [{ how: 'stop it' }, ...settings];
+/** The guests of a node that have equal problems share one finding. */
+type PolicyProblem = { readonly severity: FindingSeverity; readonly evidence: string } & (
+  | { readonly kind: 'unknown'; readonly vmid: number }
+  | { readonly kind: 'conflict' | 'left-to-ha' }
+  | { readonly kind: 'block'; readonly servesCluster: boolean }
+);
+
+function findPolicyProblem(guest: GuestFacts, context: PreflightContext): PolicyProblem | undefined {
+  const { config, cluster } = context;
+  const severity = getSeverityOfGuestProblem(guest, context);
+  const setting = resolveGuestPolicy(guest, config);
+  const locate = (selector: string) => formatConfigKeyWithLocation(config, ['guests', 'policy', selector]);
+  if (setting.kind === 'unknown')
+    return { kind: 'unknown', vmid: guest.vmid, severity, evidence: `cannot tell whether ${locate(setting.selector)} applies` };
+  if (setting.kind === 'conflict')
+    return {
+      kind: 'conflict',
+      severity,
+      evidence: formatList(setting.entries.map(({ selector, value }) => `${locate(selector)} is ${value}`)),
+    };
+  const policy = getGuestPolicy(guest, config);
+  if (policy === 'block' && !keepsGuestInPlace(guest, context))
+    return { kind: 'block', servesCluster: servesCluster(guest, cluster), severity, evidence: `block${formatPolicySource(guest, config)}` };
+  return policy === 'leave' && isHaManagedGuest(guest, cluster) ? { kind: 'left-to-ha', severity, evidence: 'leave' } : undefined;
 }
 
-/** The policies are ordered from least to most disruptive. */
-function suggestWorkingPolicies(guest: GuestFacts, context: PreflightContext): readonly SuggestedFix[] {
-  return suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context);
+function describePolicyProblem(
+  problem: PolicyProblem,
+  guests: readonly GuestFacts[],
+  node: string,
+  context: PreflightContext,
+): FindingWithoutCheckName {
+  const titles = guests.map(formatGuestTitle);
+  const isOne = guests.length === 1;
+  const [them, their, they] = isOne ? ['it', 'its', 'it'] : ['them', 'their', 'they'];
+  const toFinding = (headline: string, evidence: string, fixes: readonly SuggestedFix[]): FindingWithoutCheckName => ({
+    severity: problem.severity,
+    subject: isOne ? formatList(titles) : node,
+    headline: `${formatList(titles)} ${headline}`,
+    evidence,
+    advice: formatSuggestedFixes(fixes),
+    fixes,
+    ...(isOne ? {} : { guests: titles }),
+  });
+  // The policies are ordered from least to most disruptive.
+  const working = suggestGuestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], guests, context);
+  switch (problem.kind) {
+    case 'unknown':
+      return toFinding(`runs on ${node}, and its policy is unknown`, problem.evidence, [
+        { how: `wait until ${node} reports the guest` },
+        { how: `set guests.policy.${problem.vmid}` },
+      ]);
+    case 'conflict':
+      return toFinding(
+        `${isOne ? 'runs' : 'run'} on ${node}, and ${their} tags select conflicting policies in guests.policy`,
+        problem.evidence,
+        working.slice(0, maxSuggestedFixes),
+      );
+    case 'block': {
+      const settings = [...working.slice(0, 1), ...suggestHoldingBackReboots(guests, context)];
+      return toFinding(
+        `${isOne ? 'keeps' : 'keep'} ${node} from rebooting`,
+        `${their} policy is ${problem.evidence}`,
+        problem.servesCluster && settings.length > 0 ? settings : [{ how: `stop ${them}` }, ...settings],
+      );
+    }
+    case 'left-to-ha':
+      return toFinding(
+        `on ${node} ${isOne ? 'is an HA resource' : 'are HA resources'}, so the HA manager would move ${them} despite ${their} policy`,
+        `${their} policy is ${problem.evidence}, which means that ${they} should stay on ${their} node`,
+        [{ how: `remove ${them} from HA` }, ...working.slice(0, maxSuggestedFixes - 1)],
+      );
+    default:
+      return problem satisfies never;
+  }
+}
+
+/** Stopping a guest that provides a vote, a route or a storage to the cluster would only cause the next refusal. */
+function servesCluster(guest: GuestFacts, cluster: ClusterState): boolean {
+  const identity = guestToMachineIdentity(guest);
+  return (
+    providesQuorumVote(identity, cluster) ||
+    isClusterRouter(guest.vmid, cluster) ||
+    listStoragesProvidedByMachine(identity, cluster).length > 0
+  );
 }
 
 /** Names the line of the configuration file that sets the guest's policy, if there is one. */

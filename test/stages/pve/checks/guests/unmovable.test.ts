@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../../../../../src/model/guests/guest.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
 import { gib } from '../../../../../src/model/text/format.ts';
-import { cluster, clusterState, config, guest, quorum, volume } from '../../../../builders.ts';
+import { cluster, clusterState, config, guest, ha, quorum, service, volume } from '../../../../builders.ts';
 import { buildThreeNodes, runCheck, type CheckInput } from '../check-table.ts';
 
 const localDisk = volume('scsi0', 'local-lvm', { bytes: 8 * gib });
@@ -107,5 +107,60 @@ test('does not suggest stopping the guest that runs the quorum device', () => {
   assert.deepEqual(
     findings.map(({ fixes }) => fixes?.[0]?.how),
     ['let proxroll migrate it', 'stop it'],
+  );
+});
+
+test('reports guests with different obstacles together if one line is the best fix for all, but keeps a small repair apart', () => {
+  const findings = check([
+    vm(101, { volumes: [localDisk] }),
+    vm(102, { volumes: [localDisk] }, 'pve2'),
+    vm(103, { pinnedBy: ['usb0'] }),
+    vm(104, { volumes: [sharedDisk, image('local')] }),
+  ]);
+  assert.deepEqual(
+    findings.map(({ headline, evidence, fixes }) => [headline, evidence, fixes?.[0]?.lines]),
+    [
+      [
+        '3 guests are tied to their nodes and cannot move: vm 101, vm 102, vm 103',
+        '101 and 102 have local disks; 103: it uses passed-through host devices (usb0)',
+        ['guests.policy.all: migrate-or-shutdown'],
+      ],
+      ['vm 104 cannot be migrated off pve1', 'ide2 is the image local:iso/installer.iso on local storage', undefined],
+    ],
+  );
+});
+
+test('reports guests that lack the same thing on every target together', () => {
+  const state = clusterState({ nodes: buildThreeNodes(), guests: [vm(101, { bridges: ['lab'] }), vm(102, { bridges: ['lab'] })] });
+  assert.deepEqual(
+    runCheck('guest-moves', { cluster: { ...state, networkNodes: { lab: ['pve1'] } } }).map(({ headline, evidence }) => [
+      headline,
+      evidence,
+    ]),
+    [['2 guests cannot move: vm 101, vm 102', 'pve2: its network lab is not on that node. pve3: its network lab is not on that node']],
+  );
+});
+
+test('reports HA guests with local disks together', () => {
+  const managed = { ha: { requested: 'started', crmState: 'started' }, configFacts: { volumes: [localDisk] } };
+  const state = clusterState({
+    nodes: buildThreeNodes(),
+    guests: [guest(101, managed), guest(102, managed)],
+    ha: knownValue(ha([service('vm:101', 'pve1'), service('vm:102', 'pve1')])),
+  });
+  assert.deepEqual(
+    runCheck('guest-moves', { cluster: state }).map(({ headline }) => headline),
+    ['the HA manager would copy the local disks of vm 101 and vm 102 off pve1'],
+  );
+});
+
+test('reports the guests that one entry blocks together', () => {
+  const findings = runCheck('guest-policy', {
+    cluster: clusterState({ nodes: buildThreeNodes(), guests: [guest(101), guest(102)] }),
+    config: config({ guests: { policy: { all: 'block' } } }),
+  });
+  assert.deepEqual(
+    findings.map(({ headline, evidence, fixes }) => [headline, evidence, fixes?.[0]?.how]),
+    [['vm 101 and vm 102 keep pve1 from rebooting', 'their policy is block', 'stop them']],
   );
 });
