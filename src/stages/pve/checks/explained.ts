@@ -273,12 +273,12 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
     means:
       'A guest prevents its node from rebooting: its policy is `block`, its tags have conflicting policies, or it is an HA guest with the `leave` policy.',
     fix: 'Set a policy for the guest under `guests.policy`, or shut the guest down. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
-    more: 'A standalone node cannot migrate its guests. Unless all of them may be shut down (`shutdown`) or go down with the node (`leave`), the node is patched but you must reboot it yourself.',
+    more: 'A standalone node cannot migrate its guests. Unless all of them may be shut down (`migrate-or-shutdown` or `shutdown`) or go down with the node (`leave`), the node is patched but you must reboot it yourself.',
   },
   'guest-moves': {
     means:
       'A guest that must leave the node cannot be migrated: it has local disks, USB or PCI devices, a bind mount or an ISO image on local storage, or no other node has what it needs.',
-    fix: 'Let proxroll shut it down for the reboot with `guests: { policy: shutdown }`, or for one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. The finding has the command that ejects an ISO image. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
+    fix: 'Let proxroll shut down the guests that cannot move with `guests: { policy: migrate-or-shutdown }`, or one guest with `guests: { policy: { 101: shutdown } }`. To migrate it with its local disks, use the `migrate-with-disks` policy. The finding has the command that ejects an ISO image, and `proxroll why-not VMID` lists all obstacles of a guest. To keep it running and reboot its node yourself, set `nodes.NODE.reboot: never`.',
     more: "A guest with local disks can also migrate to a node with a recent replica (`limits.replica_age_minutes`). An HA guest needs a replica on every node that its rules allow. Copied disks must fit into `limits.copied_disks_gib` and leave 10 % or 50 GiB of the target storage free, whichever is less. Bind mounts and disks given by path can migrate if they are marked `shared=1`, and devices can if a resource mapping covers the target. Other obstacles are an HA rule that proxroll cannot interpret; a different CPU with type `host`; a missing bridge, SDN zone or storage; an older QEMU or release; fewer CPUs than the VM has; snippets, hookscripts and ROM files that exist only on its node; and a target without exactly one address in the migration network. Proxmox VE's own precondition check also runs before each migration.",
   },
   memory: {
