@@ -42,10 +42,12 @@
 #   `{all: shutdown, tag:db: migrate, 140: block}`. `migrate`, which applies without an entry: move it (a VM
 #   live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`:
 #   the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it
-#   down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node.
-#   `block`: keep its node from being emptied or rebooted; a run that needs to do either does not start. A guest
-#   that cannot be moved as configured blocks its node in the same way. See `docs/guests.md` for how to choose.
-#   (mapping to one of migrate, migrate-with-disks, restart, shutdown, leave, block)
+#   down for the reboot, and start it again on the same node. `migrate-or-shutdown`: like `migrate`, but like
+#   `shutdown` if its configuration or the hardware ties it to its node. `leave`: do nothing; it goes down with
+#   its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not
+#   start. A guest that cannot be moved as configured blocks its node in the same way. See `docs/guests.md` for
+#   how to choose.
+#   (mapping to one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block)
 #  policy: {}
 
 #   Guests to patch, by selector: `{type:ct: {snapshot: true}, 110: dns1, tag:frozen: false}`. `true` or any
@@ -168,6 +170,13 @@
 # installs nothing. Guests and other machines have their own `reboot` setting.
 # (one of when-needed, always, never)
 #reboot: when-needed
+
+# Who is restarted only because a security fix is installed but not in use. `guests`: the guests and other
+# machines that proxroll patches. `all`: nodes too. `none`: nobody, unless you run `proxroll run --reboot-only`.
+# This setting enrols no machine, and `reboot: never` takes precedence. A fix that waits for the next restart is
+# reported by the run that installs it, and stays visible in `proxroll updates`.
+# (one of none, guests, all)
+#restart_for_fixes: guests
 
 # How nodes reboot. `normal`: through firmware and boot loader. `soft`: restart only userspace and keep the
 # kernel running, if that is enough, such as after a libc6 update (Proxmox VE 9). `quick`: start the new kernel
