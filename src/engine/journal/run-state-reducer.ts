@@ -334,7 +334,9 @@ function closeOpenPauses({ pauses }: RunState, at: number): RunState['pauses'] {
 }
 
 function toWaitingStep(step: Step, old: StepState | undefined): StepState {
-  return { ...(old === undefined ? {} : toStepStateBase(withFirstStartTime(old))), status: 'waiting', step };
+  if (old === undefined) return { status: 'waiting', step };
+  const interrupted = old.status === 'in-flight' ? { interruptedAttempts: [...(old.interruptedAttempts ?? []), old.remembered] } : {};
+  return { ...toStepStateBase(withFirstStartTime(old)), ...interrupted, status: 'waiting', step };
 }
 
 function withFirstStartTime<S extends StepState>(stepState: S): S {
@@ -343,8 +345,8 @@ function withFirstStartTime<S extends StepState>(stepState: S): S {
     : { ...stepState, firstAtMs: stepState.startedAtMs };
 }
 
-function toStepStateBase({ step, firstAtMs }: StepState): StepStateBase {
-  return { step, ...omitUndefined({ firstAtMs }) };
+function toStepStateBase({ step, firstAtMs, interruptedAttempts }: StepState): StepStateBase {
+  return { step, ...omitUndefined({ firstAtMs, interruptedAttempts }) };
 }
 
 /**

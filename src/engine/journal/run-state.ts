@@ -158,6 +158,8 @@ export interface StepStateBase {
   readonly step: Step;
   /** The time of the first start, if the step was repeated or resumed. `tookMs` then covers only the last attempt. */
   readonly firstAtMs?: number;
+  /** What each attempt had remembered that was still unfinished when the step was planned again, oldest first. */
+  readonly interruptedAttempts?: readonly StepCrashRecoveryData[];
 }
 
 export interface GuestMove extends RunEventPayload<'guest.leaving'>, Pick<RunEventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {

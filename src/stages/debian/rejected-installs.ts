@@ -7,7 +7,7 @@ import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
 import { listRejectedInstallNotes } from '../../engine/machines/remaining-work.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
-import { emptyPackageSet, type PackageChange, type PackageSet, type WithheldVersion } from '../../model/packages/package-set.ts';
+import { emptyPackageSet, type PackageChange, type WithheldVersion } from '../../model/packages/package-set.ts';
 import {
   buildRejectionBaseline,
   formatInstalledVersion,
@@ -18,6 +18,7 @@ import {
 } from '../../model/packages/rejected-installs.ts';
 import { findProtectedProduct } from '../../model/packages/protected-packages.ts';
 import { getKernelSeriesPackage } from '../../model/packages/rejection.ts';
+import type { UpgradeStep } from '../../model/plan/step.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';
@@ -61,11 +62,13 @@ export async function prepareInstallation(
 
 export async function readRejectedInstalls(
   { shell, pins, installedQuery = installedSourcesQuery }: RejectionCheck,
-  baseline: RejectionBaseline,
+  baselines: readonly RejectionBaseline[],
   planned: readonly PackageChange[] = [],
 ): Promise<readonly InstalledVersion[]> {
   const rejections = listRejectionPins(pins);
-  return rejections.length === 0 ? [] : listRejectedInstalls(baseline, rejections, planned, await runQuery(shell, installedQuery));
+  if (rejections.length === 0) return [];
+  const installed = await runQuery(shell, installedQuery);
+  return [...new Set(baselines.flatMap((baseline) => listRejectedInstalls(baseline, rejections, planned, installed)))];
 }
 
 /**
@@ -73,7 +76,7 @@ export async function readRejectedInstalls(
  * stopping it would not take the version back, and would leave the machine unverified.
  */
 export async function reportRejectedInstalls(
-  { node, set }: { readonly node: string; readonly set: PackageSet },
+  { id, node, set }: Pick<UpgradeStep, 'id' | 'node' | 'set'>,
   check: Omit<RejectionCheck, 'shell'>,
   baseline: RejectionBaseline,
   context: RunContext,
@@ -81,7 +84,9 @@ export async function reportRejectedInstalls(
   const state = context.state();
   if (set.isDowngrade === true || listRejectedInstallNotes(node, state).length > 0) return;
   const planned = withAddedPackages(set, node, state).changes;
-  const found = await readRejectedInstalls({ ...check, shell: getHostShell(context, node) }, baseline, planned);
+  // The baseline of a repeated upgrade already contains what the interrupted attempts have installed.
+  const baselines: readonly RejectionBaseline[] = [...(state.steps.get(id)?.interruptedAttempts ?? []), baseline];
+  const found = await readRejectedInstalls({ ...check, shell: getHostShell(context, node) }, baselines, planned);
   const [first] = found;
   if (first === undefined) return;
   const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true;

@@ -85,7 +85,7 @@ export async function verifyUpgrade(
     const pins = rejections.known
       ? listWithheldVersions({ machine: getRejectionScope(shell.host), rejections: rejections.value })
       : set.pins;
-    await reportRejectedInstalls({ node, set }, { pins }, remembered, context);
+    await reportRejectedInstalls({ ...step, set }, { pins }, remembered, context);
     await warnAboutKeptConffiles(node, remembered, kept, context);
     return buildUpgradeSuccess(step.set, set);
   }

@@ -95,7 +95,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
               headline: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
               advice: `see ${formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', node))}`,
             });
-          await reportRejectedInstalls({ node, set }, { pins: now.pins, installedQuery }, baseline, context);
+          await reportRejectedInstalls({ ...step, set }, { pins: now.pins, installedQuery }, baseline, context);
           const isAsPlanned = set.changes.every((change) => wanted.includes(change));
           return buildUpgradeSuccess(set, isAsPlanned ? set : revisePackageSet(set, { ...now, changes: wanted, removals: set.removals }));
         }

@@ -100,7 +100,7 @@ async function readRejectedInstallsOfCommand(
   if (baseline.rejections === undefined) return [];
   const shell = getHostShell(context, step.node);
   const pins = unwrapQueryResultOrThrow(await readWithheldVersions(emptyPackageSet, shell));
-  return readRejectedInstalls({ shell, pins, installedQuery: findNonAptSystem(step)?.installedQuery }, baseline);
+  return readRejectedInstalls({ shell, pins, installedQuery: findNonAptSystem(step)?.installedQuery }, [baseline]);
 }
 
 /** Returns the configured command if it is still the one in the plan. The configuration may have changed while the run was paused. */
