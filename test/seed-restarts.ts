@@ -1,4 +1,4 @@
-/** Gives a seed's guests and other machines updates whose need for a restart only shows after the upgrade. */
+/** Gives a seed's machines updates whose need for a restart only shows after the upgrade. */
 import type { RandomStream } from '../sim/runtime/random.ts';
 import type { OsSpec, PackageSpec } from '../sim/world/spec.ts';
 import type { SeedWorld } from './seed-world.ts';
@@ -31,4 +31,15 @@ export function addUpdatesThatMayNeedRestart(drawn: SeedWorld, stream: RandomStr
     ...(machines && { machines: mapValues(machines, extend) }),
   };
   return { ...drawn, world };
+}
+
+/** Sets `restart_for_fixes`. Some nodes get nothing but library updates, so that the setting decides about their reboot. */
+export function chooseFixRestarts(drawn: SeedWorld, stream: RandomStream): SeedWorld {
+  const libraries = updates.filter(({ requestsReboot }) => requestsReboot !== true && stream.chance(0.6));
+  const nodes = Object.entries(drawn.world.nodes).map(([name, node]) => {
+    const others = stream.chance(0.5) ? (node.pending ?? []) : [];
+    return [name, { ...node, pending: [...others, ...libraries] }] as const;
+  });
+  const config = { ...drawn.config, restart_for_fixes: stream.pick(['none', 'all', 'all']) };
+  return { ...drawn, world: { ...drawn.world, nodes: Object.fromEntries(nodes) }, config };
 }
