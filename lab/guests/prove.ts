@@ -46,7 +46,8 @@ export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, rec
   await publishUpgrade(cluster);
 
   printHeading(`${suite}: nothing is allowed`);
-  await writeConfig(cluster, buildConfigWithoutPolicies());
+  // Without an explicit default, one finding would suggest another default for all these guests, and omit their single obstacles.
+  await writeConfig(cluster, [...buildConfigWithoutPolicies(), '  default: migrate']);
   const changesBefore = (await readPackageChanges(cluster)).length;
   const factsBefore = world.log.entries.length;
   const refusals = await readGuestBlockers(cluster);

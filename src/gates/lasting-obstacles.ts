@@ -27,7 +27,7 @@ export function findOwnLastingObstacle(guest: GuestFacts, cluster: ClusterState)
   const [tie] = findReasonsGuestCannotMove({ ...unlocked, status: knownValue({ kind: 'running' }) }, cluster, options);
   if (tie !== undefined) return tie;
   const storages = listUnreplicatedDisks(guest, cluster).flatMap((disk) => (isEfiDisk(disk) ? [] : (disk.storage ?? [])));
-  return storages.length === 0 ? undefined : `it has disks on local storage (${[...new Set(storages)].join(', ')}) without a replica`;
+  return storages.length === 0 ? undefined : `local disks on ${formatList([...new Set(storages)])} without a replica`;
 }
 
 /** A storage or mapping that could not be read would look like a local one. */

@@ -51,11 +51,11 @@ const hasWan = links(['vmbr0', 'vmbr1'], ['vmbr0', 'vmbr1']);
 
 const lasting: readonly (readonly [title: string, found: string | undefined, expected: string])[] = [
   ['a single node', findObstacle(vm(), standaloneNodeState()), 'there is no other node'],
-  ['a local disk', findObstacle(vm(localDisk), healthy), 'it has disks on local storage (local-lvm) without a replica'],
+  ['a local disk', findObstacle(vm(localDisk), healthy), 'local disks on local-lvm without a replica'],
   [
     'a local disk of a guest that is locked',
     findObstacle(vm(localDisk, { lock: 'backup', status: unknownValue('no status') }), healthy),
-    'it has disks on local storage (local-lvm) without a replica',
+    'local disks on local-lvm without a replica',
   ],
   ['a PCI device', findObstacle(vm({ pinnedBy: ['hostpci0'] }), healthy), 'it uses passed-through host devices (hostpci0)'],
   [

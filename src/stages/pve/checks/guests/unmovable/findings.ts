@@ -12,6 +12,7 @@ import { getMigrationOptions, type UnplaceableGuest } from '../../../placement/t
 import { getSeverityOfDrainProblem, type FindingWithoutCheckName, type PreflightContext } from '../../check-context.ts';
 import { suggestFixesForUnmovableGuests } from './fixes.ts';
 import { listLocalImages, withoutVolumes } from './manual-changes.ts';
+import { compareNamesNaturally } from '../../../../../model/text/compare-names.ts';
 
 /** Common reasons why guests cannot migrate. In a small cluster, the same reason often applies to many guests. */
 type SharedCause =
@@ -79,7 +80,7 @@ function describeMergedGroups(groups: readonly GuestGroup[], context: PreflightC
   const guests = groups.flatMap(({ members }) => members.map(({ guest }) => guest)).sort((a, b) => a.vmid - b.vmid);
   const titles = guests.map(formatGuestTitle);
   const describeCause = ({ cause, members }: GuestGroup): string => {
-    const vmids = formatList(members.map(({ guest }) => `${guest.vmid}`));
+    const vmids = formatList(members.map(({ guest }) => `${guest.vmid}`).sort(compareNamesNaturally));
     return cause === undefined || members.length === 1 ? `${vmids}: ${describeEvidence(members[0], context)}` : `${vmids} ${cause}`;
   };
   return {
