@@ -147,9 +147,9 @@ function buildSeriesPackageSpecs(kernel: string): readonly PackageSpec[] {
   ];
 }
 
-/** Returns the kernel release that a package installs, as `uname -r` prints it. */
+/** Returns the kernel release that a package installs, as `uname -r` prints it. The meta package of a series installs none. */
 export function getKernelOfPackage(name: string): string | undefined {
-  return /^(?:(?:proxmox|pve)-kernel|linux-image)-(\d.*?)(?:-signed)?$/.exec(name)?.[1];
+  return /^(?:(?:proxmox|pve)-kernel|linux-image)-(\d+\.\d+\.\d.*?)(?:-signed)?$/.exec(name)?.[1];
 }
 
 export function toSimPendingPackage(spec: PackageSpec, installed: ReadonlyMap<string, string>): SimPendingPackage {
