@@ -28,11 +28,24 @@ async function createProgram(keys: object) {
   return { program, call, cancelAfter, listGuestsOnPve2 };
 }
 
-test('sends no guest back to the rejected kernel, and brings them home when the rollback is repeated', async () => {
+test('brings the guests back to a node that shows no damage', async () => {
   const { program, call, cancelAfter, listGuestsOnPve2 } = await createProgram({
     due: [],
     nodes: { pve2: { kernel: bad, kernels: [good] } },
   });
+  cancelAfter('pve/pve2/drain');
+  await call('rollback pve2 --yes');
+  await program.clock.pass(300_000);
+  assert.deepEqual([program.world.node('pve2').runningKernel, listGuestsOnPve2()], [bad, [102, 121]]);
+  assert.doesNotMatch((await call('changes')).text, /HA maintenance|away from/);
+  await call('rollback pve2 --yes');
+  assert.deepEqual([program.world.node('pve2').runningKernel, listGuestsOnPve2()], [good, [102, 121]]);
+});
+
+test('sends no guest back to a kernel that has failed, and brings them home when the rollback is repeated', async () => {
+  const { program, call, cancelAfter, listGuestsOnPve2 } = await createProgram({ due: ['pve2'] });
+  await call('run --yes');
+  program.world.node('pve2').kernelErrors.push('nvme nvme0: timeout, aborting');
   cancelAfter('pve/pve2/drain');
   await call('rollback pve2 --yes');
   await program.clock.pass(300_000);

@@ -1,6 +1,7 @@
 /** Decides which running guests do not return for now, because their node is broken or the window has closed. No guest stays down because of that. */
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { mayBeDamaged } from '../../../gates/node-damage.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';
@@ -19,7 +20,7 @@ export interface NodeHold {
 }
 
 export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
-  const unfit = describeUnfitNode(node, situation.run);
+  const unfit = describeUnfitNode(node, situation);
   if (unfit !== undefined) return { node, why: unfit, retried: [] };
   const failures = listBlockingFailures(node, situation);
   if (failures.length === 0) return undefined;
@@ -28,9 +29,23 @@ export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situat
   return { node, why: describeBlockingFailures(node, failures), retried: failures.map(({ vmid }) => vmid).filter(mayRetry) };
 }
 
-/** Returns the reason if the journal alone shows that the node must not get running guests. */
-export function describeUnfitNode(node: string, run: RunState): string | undefined {
-  return describeFailedRejoin(node, run) ?? describeUnfinishedRollback(node, run);
+type KnownFacts = Pick<Situation, 'run' | 'cachedCluster' | 'config'>;
+
+/** Returns the reason if the node must not get running guests, by what the run knows without a new query. */
+export function describeUnfitNode(node: string, known: KnownFacts): string | undefined {
+  return (
+    describeFailedRejoin(node, known.run) ?? (isUnharmedByRollback(node, known) ? undefined : describeUnfinishedRollback(node, known.run))
+  );
+}
+
+/**
+ * Returns whether a rollback has found the node in service, has not begun to change its software, and sees no damage. Its guests are then
+ * as safe there as they were before. The run from which a rollback takes over may never have verified the node.
+ */
+function isUnharmedByRollback(node: string, { run: { rollback, steps }, cachedCluster, config }: KnownFacts): boolean {
+  if (rollback?.node !== node || rollback.inherited !== undefined || rollback.openShutdowns !== undefined) return false;
+  const hasBegun = (kind: 'upgrade' | 'reboot') => (steps.get(buildNodeStepId(node, kind))?.status ?? 'waiting') !== 'waiting';
+  return !hasBegun('upgrade') && !hasBegun('reboot') && !mayBeDamaged(cachedCluster, node, config);
 }
 
 /** The node still runs the version that the rollback rejects. A rollback of another node that takes over has planned with this one in service. */

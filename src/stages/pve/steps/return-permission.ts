@@ -37,13 +37,13 @@ export async function assertHaReturnMayBegin(step: Step, context: RunContext): P
 }
 
 /**
- * Keeps a node in HA maintenance when a run is cancelled after that node has failed its verification, or before it is rolled back.
+ * Keeps a node in HA maintenance when a run is cancelled after that node has failed its verification, or before a damaged node is rolled back.
  *
  * @throws PauseError
  */
 export function assertNodeMayTakeHaGuests(node: string, context: RunContext): void {
   const run = context.state();
-  const why = describeUnfitNode(node, run);
+  const why = describeUnfitNode(node, { run, cachedCluster: context.getClusterState(), config: context.runtime.config });
   // The HA manager starts no guest on a node in maintenance.
   if (why === undefined || run.temporaryChanges.some((change) => change.kind === 'ha-stopped' && change.home === node)) return;
   throw new PauseError('rejoin.deadline', { headline: `${node} stays in HA maintenance`, evidence: why, advice: `repair ${node} first` });
