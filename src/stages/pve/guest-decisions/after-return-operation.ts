@@ -1,7 +1,8 @@
 /** Decides what follows when an operation of a return has ended. */
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
-import { closeChange, rememberGuest, reportLostGuest, skipGuest, type GuestAction } from './actions.ts';
+import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { closeChange, recordChange, rememberGuest, reportLostGuest, skipGuest, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation } from './guest-state.ts';
 import { findOnlineFallbackNode } from './offline-move.ts';
 import { getAttempts, isInherited, type FailedGuestOperation, type GuestOperationResult, type Situation } from './situation.ts';
@@ -17,10 +18,18 @@ export function decideAfterReturnOperation(move: GuestMove, result: GuestOperati
 function decideAfterSuccess({ vmid, how }: GuestMove, node: string, situation: Situation): readonly GuestAction[] {
   const change = findGuestChange(situation.run, vmid);
   const { fallbackReason } = getAttempts(situation, vmid);
-  if (change?.home !== node) return how === 'start' && fallbackReason !== undefined ? [skipGuest(vmid, fallbackReason)] : [];
+  if (change?.home !== node)
+    return how === 'start' && fallbackReason !== undefined ? [...forgetShutdownRequest(change), skipGuest(vmid, fallbackReason)] : [];
   // These operations leave the guest stopped, and an HA guest still needs its HA state.
   if (isShutdownOperation(how) || how === 'offline-migration' || change.kind === 'ha-stopped') return [];
   return [closeChange(change, { detail: how === 'start' ? 'it is running' : 'it is back' })];
+}
+
+/** A guest that has stopped and been started again must no longer be reported as one that may still stop. */
+function forgetShutdownRequest(change: TemporaryGuestChange | undefined): readonly GuestAction[] {
+  if (change?.kind !== 'guest-moved') return [];
+  const { askedAtMs, ...restarted } = change;
+  return askedAtMs === undefined ? [] : [recordChange(restarted)];
 }
 
 function decideAfterFailure(

@@ -1,7 +1,7 @@
 /** Derives each guest's state from the run's journal. ARCHITECTURE.md has the diagram. */
 import { listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
-import { getTemporaryChangeId, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import { getTemporaryChangeId, isReportedAsStopping, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { isAtOrAfter, type Timeline } from '../../../model/time/age.ts';
 
@@ -86,6 +86,8 @@ export function isTakenDownByRun(change: TemporaryGuestChange, journal: GuestJou
   const { kind, vmid } = change;
   const last = listMovesOfGuest(journal.run, vmid).at(-1);
   if (kind === 'ha-stopped' || last?.down === true) return true;
+  // A rollback has no operation for a shutdown that the run before it has asked for.
+  if (last === undefined && isReportedAsStopping(change)) return true;
   // A guest that has ignored its shutdown request stays in the journal only because it may still stop.
   if (last?.end === 'stayed') return last.mayStop === true && wasNodeEmptiedSince(last, change, journal);
   return kind === 'guest-stopped' || (kind === 'guest-moved' && (last?.how === 'halt' || last?.how === 'offline-migration'));

@@ -241,6 +241,9 @@ function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, home: string,
     (move) => isInherited(move, situation) && !isBeforeRetryOfReturn(move.startedAtMs, home, situation),
   );
   if (moves.at(-1)?.to === node && findNodeWhereStartFailed(moves) !== undefined) return true;
+  // The attempt may have been that of the run which this rollback has replaced. Another shutdown would time out like that one.
+  const wasLate = situation.run.rollback?.openShutdowns?.some((change) => 'vmid' in change && change.vmid === vmid) === true;
+  if (wasLate && moves.some(({ how, end }) => how === 'start' && end === 'arrived')) return true;
   return moves.some((move) => move.how === 'offline-migration' && move.end === 'stayed' && move.begun !== false && move.from === node);
 }
 

@@ -15,7 +15,7 @@ import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
 import { addRepairProgress } from './repair-turn.ts';
 import { patchSingleNode } from './node-turn.ts';
-import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
+import { planLateStartsAtResume, planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
 import { toPauseReason, getPauseCodeProperties, PauseError } from '../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
@@ -67,6 +67,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   const { config } = context.runtime;
   const nodePlans = context.state().plan?.nodePlans ?? [];
   if (nodePlans.length === 0) return;
+  if (wasPaused) await executeRevertSteps(planLateStartsAtResume(context.state()), context, 'stop');
   // Load balancers are started again whenever the run pauses, so a resumed run has to stop them again.
   await runParallelStepGroup('balancer-off', () => planSuspendLoadBalancerSteps(context.getClusterState(), config), context, wasPaused);
   const [first] = nodePlans;

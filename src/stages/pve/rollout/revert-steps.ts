@@ -1,12 +1,13 @@
 /** Plans the steps that revert the run's temporary changes when the normal steps do not, for example when a run pauses or is cancelled. */
 import {
   isChangeForNonNodeMachine,
+  isReportedAsStopping,
   isStoppedForOfflineServer,
   type TemporaryGuestChange,
   type TemporaryChange,
 } from '../../../model/run/temporary-change.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
-import { isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
+import { buildNodeStepId, isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
 import type { RunState, StepState } from '../../../engine/journal/run-state.ts';
 import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
 import type { Timeline } from '../../../model/time/age.ts';
@@ -22,17 +23,37 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   // Someone may be working on a drained node, so its guests stay away, and load balancers must not move any guest onto it.
   if (findDrainedNode(state) !== undefined) return [];
   const temporaryChanges = listChangesToRevertAtPause(state, timeline);
-  const vmids = temporaryChanges.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
   const managed = new Set(temporaryChanges.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
   const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
   // Stopped OSDs are always started again before the run pauses, unless their node is unreachable.
   const stoppedOsds =
     code === 'reboot.deadline' || code === 'host.silent' ? [] : state.temporaryChanges.filter(({ kind }) => kind === 'osds-stopped');
-  return planRevertSteps([
-    ...stoppedOsds,
-    ...(code === 'asked' && isTurnInProgress(state) ? temporaryChanges.filter(waits) : temporaryChanges),
-  ]).map((step) => (step.kind === 'return' ? { ...step, vmids, onlyStarts: true } : step));
+  return planStarts([...stoppedOsds, ...(code === 'asked' && isTurnInProgress(state) ? temporaryChanges.filter(waits) : temporaryChanges)]);
+}
+
+/**
+ * Plans the start of the guests that have stopped while a rollback was paused, because the run before it had asked them to. A guest on the
+ * node of the rollback would only have to stop again, and after the reboot the node's own return is next.
+ */
+export function planLateStartsAtResume({ rollback, temporaryChanges, steps }: RunState): readonly Step[] {
+  if (rollback?.openShutdowns === undefined) return [];
+  const hasRebooted = steps.get(buildNodeStepId(rollback.node, 'reboot'))?.status === 'done';
+  const isElsewhere = (change: TemporaryChange) =>
+    change.kind === 'guest-moved'
+      ? change.to !== rollback.node && !(hasRebooted && change.home === rollback.node)
+      : change.kind === 'guest-stopped' && change.onBehalfOf !== rollback.node && (change.on ?? change.home) !== rollback.node;
+  return planStarts(temporaryChanges.filter((change) => isReportedAsStopping(change) && isElsewhere(change)));
+}
+
+/** Plans revert steps that leave running guests where they are. */
+function planStarts(changes: readonly TemporaryChange[]): readonly Step[] {
+  const vmids = listVmids(changes);
+  return planRevertSteps(changes).map((step) => (step.kind === 'return' ? { ...step, vmids, onlyStarts: true } : step));
+}
+
+function listVmids(changes: readonly TemporaryChange[]): readonly number[] {
+  return changes.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
 }
 
 function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
@@ -59,7 +80,7 @@ function isStoppedFor(change: TemporaryChange, machine: string): boolean {
 export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   const { temporaryChanges, guests } = state;
   const remaining = temporaryChanges.filter((change) => !isBalancer(change) && !isRevertedByOwnTurn(change, state));
-  const vmids = remaining.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
+  const vmids = listVmids(remaining);
   const isAll = temporaryChanges.every((change) => isBalancer(change) || remaining.includes(change));
   const returns = planRevertSteps(remaining).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
   const sourceNodes = new Set(guests.flatMap(({ end, from }) => (end === 'under-way' ? [from] : [])));
