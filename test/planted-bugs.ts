@@ -22,6 +22,7 @@ import { plantedReportBugs } from './planted-report-bugs.ts';
 import { plantedCanaryBugs } from './planted-canary-bugs.ts';
 import { plantedSelectorBugs } from './planted-selector-bugs.ts';
 import { plantedUpdateBugs } from './planted-update-bugs.ts';
+import { plantedHaUpdateBugs } from './planted-ha-update-bugs.ts';
 
 export interface PlantedBug {
   /** The number of the invariant that must catch the bug. */
@@ -102,6 +103,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedReturnBugs,
   ...plantedUpdateBugs,
   ...plantedCanaryBugs,
+  ...plantedHaUpdateBugs,
   ...plantedReportBugs,
   ...plantedSelectorBugs,
   {

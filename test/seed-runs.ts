@@ -22,6 +22,7 @@ import { drawBadKernel, drawCanaries } from './seed-bad-updates.ts';
 import { drawCanaryBackups, drawUpgradedCanaryNode } from './seed-canaries.ts';
 import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
+import { drawHaServiceUpdate } from './seed-ha-updates.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -67,7 +68,7 @@ interface GeneratedScenario {
 }
 
 function generateScenario(seed: number): GeneratedScenario {
-  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
+  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed))));
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
   const { world: uniformWorld, hooks } = drawHooks(seed, drawn.world, ownNode);

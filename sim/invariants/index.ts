@@ -49,6 +49,7 @@ import { checkNoRejectedVersionInstalled } from './rejected-versions.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
+import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -111,6 +112,7 @@ export const invariants: readonly Invariant[] = [
   { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },
   { number: 65, name: 'a canary blames no update that it has not tried', findViolation: checkOnlyTriedUpdatesBlamed },
   { number: 60, name: 'two guests that cannot return keep the others off their node', findViolation: checkNoGuestSentToBrokenNode },
+  { number: 70, name: 'an update of the HA services moves only HA guests', findViolation: checkOnlyHaGuestsMoved },
 ];
 
 /** Returns one line for each invariant that was broken. */

@@ -3,14 +3,20 @@ import type { Config } from '../../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
-import type { Plan } from '../../../model/plan/plan.ts';
+import { type NodePlan, type Plan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getGuestPolicy, evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import {
+  isHaManagedGuest,
+  getGuestPolicy,
+  evacuationNeedsTargetNode,
+  chooseEvacuationMethod,
+} from '../../../model/guests/evacuation-method.ts';
 import { formatBytes, gib } from '../../../model/text/format.ts';
 import type { PlacementProblem } from '../placement/solver/problem.ts';
 import { solvePlacement } from '../placement/solver/solve.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
+import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 
 export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
@@ -71,7 +77,7 @@ function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Conf
     ...explainSkippedMachines(plan).filter(({ subject }) => subject === title),
     ...guestBlockers,
     ...memory.map((finding) => explainFinding(finding, checked, config)),
-    ...explainWhyGuestStays(guest, title, nodePlan !== undefined, checked, config),
+    ...explainWhyGuestStays(guest, title, nodePlan, checked, config),
   ];
 }
 
@@ -79,12 +85,12 @@ function explainGuest(guest: GuestFacts, checked: PlanWithFindings, config: Conf
 function explainWhyGuestStays(
   guest: GuestFacts,
   title: string,
-  hasTurn: boolean,
+  nodePlan: NodePlan | undefined,
   { cluster, plan }: PlanWithFindings,
   config: Config,
 ): readonly SkippedNodeOrGuestExplanation[] {
   if (!mayGuestBeRunning(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, remedy: '' }];
-  if (!hasTurn) {
+  if (nodePlan === undefined) {
     const left = plan.skippedMachines.find(({ subject }) => subject === guest.node);
     return [
       {
@@ -94,6 +100,8 @@ function explainWhyGuestStays(
       },
     ];
   }
+  if (getDrainScope(nodePlan.steps) === 'ha' && !isHaManagedGuest(guest, cluster))
+    return [{ subject: title, why: `only HA guests leave ${guest.node} for this update`, remedy: '' }];
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (!evacuationNeedsTargetNode(method)) {
     const cannotMove = cluster.shutdownFallbacks?.[guest.vmid];

@@ -35,7 +35,7 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
     if (isSolvable && context.willEvacuate(name)) return [];
     const placement = getGuestPlacementForDrain(name, context);
     const unplaced = placement.lackingMemory.map(({ guest }) => formatGuestTitle(guest));
-    const planMoves = (config: Config) => planNodeEvacuation(name, context.cluster, config);
+    const planMoves = (config: Config) => planNodeEvacuation(name, context.cluster, config, context.predictDrainScope(name));
     return [describeMemoryShortage(placement, name, context)]
       .flat()
       .map((finding) => addFixes(finding, () => [...suggestShutdownsForMemory(name, unplaced, planMoves, context), ...settings]));
