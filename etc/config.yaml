@@ -187,8 +187,9 @@
 #reboot_by: normal
 
 # When a node is emptied. `auto`: before its upgrade, if it will reboot or the packages are known to disturb
-# running guests or the HA manager. `always`: before every upgrade. `when-rebooting`: only right before a
-# reboot. Guests with `shutdown` keep running until right before the reboot, except with `always`.
+# running guests; packages that only restart the HA services move only HA guests. `always`: before every
+# upgrade. `when-rebooting`: only right before a reboot. Guests with `shutdown` keep running until right before
+# the reboot, except with `always`.
 # (one of auto, always, when-rebooting)
 #drain: auto
 

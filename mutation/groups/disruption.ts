@@ -6,6 +6,8 @@ export const disruptionGroup: AreaGroup = {
   requiredPercent: 90,
   sources: [
     'src/model/guests/evacuation-method.ts',
+    'src/model/plan/drain-scope.ts',
+    'src/stages/pve/plan/drain-reasons.ts',
     'src/stages/pve/steps/drain.ts',
     'src/stages/pve/migration/observe.ts',
     'src/stages/pve/migration/perform.ts',
@@ -24,6 +26,7 @@ export const disruptionGroup: AreaGroup = {
   extraTests: {
     'stages/pve/steps/canary': ['test/stages/pve/canary-trials.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
+    'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
     'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/pve/steps/return-permission': [

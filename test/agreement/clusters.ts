@@ -6,6 +6,7 @@ import { drawCanaries } from '../seed-bad-updates.ts';
 import { drawUpgradedCanaryNode } from '../seed-canaries.ts';
 import { generateSeedWorld } from '../seed-world.ts';
 import { drawShutdownFallback } from '../seed-shutdown-fallback.ts';
+import { drawHaServiceUpdate } from '../seed-ha-updates.ts';
 
 export interface TestCluster {
   readonly name: string;
@@ -17,7 +18,7 @@ export interface TestCluster {
 
 /** Returns the world and the settings of a seed, without its faults. */
 export function generateRandomCluster(seed: number): TestCluster {
-  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, generateSeedWorld(seed)));
+  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed))));
   const { world, ownNode, config } = drawShutdownFallback(seed, drawn);
   return { name: `seed ${seed}`, world, ownNode, config: stringify(config, { lineWidth: 0, aliasDuplicateObjects: false }) };
 }

@@ -19,7 +19,7 @@ import {
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { chooseRebootMethod } from './reboot-method.ts';
 import { predictKernelTrialBoot } from './kernel-trial.ts';
-import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
+import { describeDrainReason } from './drain-reasons.ts';
 import {
   getHostFacts,
   buildNodeHealthBaseline,
@@ -41,12 +41,11 @@ export function planStepsUpToAndIncludingUpgrade(
   cluster: ClusterState,
   config: Config,
   set: PackageSet,
-  drained: boolean,
+  scope: DrainScope,
   rebootReasons: readonly string[],
 ): readonly Step[] {
   const why = rebootReasons[0] ?? describeDrainReason(set, cluster, config.drain);
-  const upgrade = { node: name, set, reboots: rebootReasons.length > 0, expectsHaGuests: true };
-  const steps: Step[] = drained ? [...planDrainSteps(name, cluster, why, chooseDrainScope(upgrade, cluster, config))] : [];
+  const steps: Step[] = [...planDrainSteps(name, cluster, why, scope)];
   if (!isEmptyPackageSet(set))
     steps.push({ id: buildNodeStepId(name, 'upgrade'), kind: 'upgrade', node: name, why: describePendingPackages(set), set });
   return [...planRollbackSteps(name, config), ...steps, ...planUnpinSteps(name, cluster, config)];
@@ -62,15 +61,15 @@ function describePendingPackages({ changes, removals, isDowngrade }: PackageSet)
  * Plans the steps that follow the upgrade, based on the current cluster state.
  *
  * @param rebootReasons Why the node must reboot. It is empty if a reboot is not needed or not allowed.
- * @param emptied Whether this turn has already drained the node. A node that has received guests since then is drained again before a
- *   reboot.
+ * @param emptied Whether this turn has already drained the node. It is `partly` if guests have stayed or have arrived since, and the node
+ *   is then drained again before a reboot.
  * @param pendingPackages The packages that will be installed before these steps. It is empty after the upgrade.
  */
 export function planStepsAfterUpgrade(
   name: string,
   cluster: ClusterState,
   rebootReasons: readonly string[],
-  emptied: 'no' | 'yes' | 'and-used-again',
+  emptied: 'no' | 'yes' | 'partly',
   config: Config,
   baseline?: NodeHealthBaseline,
   pendingPackages: PackageSet = emptyPackageSet,
@@ -272,7 +271,7 @@ function findReasonToDrainAgain(
   return starts ? 'the node has rebooted since it was drained and may start its guests again' : undefined;
 }
 
-function planDrainSteps(name: string, cluster: ClusterState, why: string, scope: DrainScope): readonly Step[] {
+export function planDrainSteps(name: string, cluster: ClusterState, why: string, scope: DrainScope): readonly Step[] {
   if (scope === 'none') return [];
   const limits = scope === 'ha' ? ({ onlyHa: true, sparesStopped: true } as const) : {};
   const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', node: name, why, ...limits };

@@ -173,7 +173,7 @@ export function buildNodePlan(
   const scope = chooseDrainScope({ node: name, set, reboots, expectsHaGuests }, cluster, config);
   const drained = scope !== 'none';
   const planned = [
-    ...planStepsUpToAndIncludingUpgrade(name, observed, config, set, drained, reboots ? rebootReasons : []),
+    ...planStepsUpToAndIncludingUpgrade(name, observed, config, set, scope, reboots ? rebootReasons : []),
     ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
   ];
   // The plan lists the Ceph restarts under their node, although they run only after all nodes have been patched. They are sorted by id

@@ -4,8 +4,8 @@
  */
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { Step, StepKind } from '../../../model/plan/step.ts';
-import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
+import { buildNodeStepId, type Step, type StepKind } from '../../../model/plan/step.ts';
+import { planDrainSteps, planStepsToRepeatOnResume } from '../plan/node-steps.ts';
 import {
   hasGuestsLeftToShutDown,
   excludeShutdownGuestsFromDrains,
@@ -13,15 +13,18 @@ import {
   findEarlyShutdownReason,
 } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodes } from '../steps/wait-for-checks.ts';
+import { waitForNodeChecksToPass, freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodes } from '../steps/wait-for-checks.ts';
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { getDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
+import { chooseDrainScope, describeDrainReason } from '../plan/drain-reasons.ts';
+import { admitNodeSteps } from '../../../engine/planning/admit-revision.ts';
+import { recordTurnBaselines } from './turn-baselines.ts';
 
 /**
- * Repeats the drain before the node's upgrade. Does nothing if the upgrade is running or finished, or if the first drain is still in
- * progress.
+ * Repeats the drain before the node's upgrade, or drains the HA guests that have arrived on a node which had none. Does nothing if the
+ * upgrade is running or finished, or if the first drain is still in progress.
  *
  * @param afterPause Whether the run was paused. An upgrade that was interrupted by a reboot is only repeated after a pause, which gives the
  *   administrator a chance to inspect the node.
@@ -42,7 +45,10 @@ export async function drainAgainBeforeUpgrade(
   if (booted && !afterPause) return;
   // An upgrade that has not begun checks the votes itself.
   if (context.state().steps.get(upgrade.id)?.status === 'in-flight') await waitForOtherNodes(node, cluster, context);
-  const emptied = drain === undefined ? [] : planRepeatedDrain(node, cluster, before, context, getDrainScope([drain]));
+  const emptied =
+    drain === undefined
+      ? await planLateHaDrain(upgrade, cluster, before, context)
+      : planRepeatedDrain(node, cluster, before, context, getDrainScope([drain]));
   await executeRepeatedSteps(node, booted ? [...emptied, buildRepeatedUpgradeStep(upgrade, context)] : emptied, context);
 }
 
@@ -86,6 +92,34 @@ export async function restoreHaMaintenanceForDrain(node: string, context: RunCon
   const isDraining = own.some(({ step, status }) => step.kind === 'drain' && status === 'in-flight');
   const isInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node);
   if (maintenance?.status === 'done' && isDraining && !isInMaintenance) await executeRepeatedSteps(node, [maintenance.step], context);
+}
+
+/**
+ * Returns whether the run has ever planned a drain of the node. That includes a late drain of HA guests, and the attempt before a pause,
+ * which may have moved guests although the node would now need no drain.
+ */
+export function hasPlannedDrain(node: string, context: RunContext): boolean {
+  return context.state().steps.has(buildNodeStepId(node, 'drain'));
+}
+
+/** Plans and admits the drain of HA guests that have reached the node since its turn was planned without a drain. */
+async function planLateHaDrain(
+  upgrade: Step,
+  cluster: ClusterState,
+  before: PlannedStepGroup,
+  context: RunContext,
+): Promise<readonly Step[]> {
+  const { node } = upgrade;
+  const { config } = context.runtime;
+  if (upgrade.kind !== 'upgrade' || chooseDrainScope({ node, set: upgrade.set, reboots: false }, cluster, config) !== 'ha') return [];
+  if (context.state().steps.get(buildNodeStepId(node, 'drain'))?.status === 'done')
+    return planRepeatedDrain(node, cluster, before, context, 'ha');
+  // The checks of this turn have not yet asked whether those guests can leave.
+  const checked = await waitForNodeChecksToPass(node, context);
+  const steps = planDrainSteps(node, checked, describeDrainReason(upgrade.set, checked, config.drain), 'ha');
+  await admitNodeSteps(node, steps, checked, context);
+  await recordTurnBaselines(node, steps, checked, context);
+  return steps;
 }
 
 function planRepeatedDrain(

@@ -29,7 +29,7 @@ import {
 import { isLastBeforeRepair, waitUntilRepairMayContinue } from './repair-turn.ts';
 import { listUnusedFixNotes, readFixRebootReasons } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
-import { drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
+import { hasPlannedDrain, drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { verifyEarlierTurnsOrPause, waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
@@ -54,6 +54,7 @@ import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records
 import { forgetFailedReturn } from '../steps/return-records.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { getInstalledPackages, withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -217,7 +218,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
   const planned =
     skipReason === undefined
-      ? buildNodePlan(node, cluster, config, isCanaryStillDue(node, cluster, context))
+      ? buildNodePlan(node, cluster, config, isCanaryStillDue(node, cluster, context), hasPlannedDrain(node, context))
       : { kind: 'left' as const, reason: skipReason };
   if (planned.kind === 'left') {
     if (config.rollback !== undefined)
@@ -245,7 +246,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   // A kernel rollback asks Ceph after its pin.
   if (nodePlan.rebootReasons.length > 0 && osds.length > 0 && config.rollback?.kind !== 'kernel')
     await assertOsdsSafeToStop(node, osds, context);
-  const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
+  const scope = nodePlan.drained ? getDrainScope(nodePlan.steps) : 'none';
+  const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, scope, nodePlan.rebootReasons);
   const restartedVmids = context.state().returned.map(({ change }) => change.vmid);
   const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
@@ -260,13 +262,13 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const installed = getUpgradePackages(before, context);
   const decision = decideReboot(node, cluster, context.runtime.config, installed, await readFixRebootReasons(node, installed, context));
   const { reasons, left } = deferUnannouncedReboot(node, decision, context);
-  const wasEmptied = before.steps.some((step) => step.kind === 'drain');
   // Guests may be running on the drained node again, because it booted after a power failure or because someone started them.
   const { config } = context.runtime;
   const isSpared = hasGuestsLeftToShutDown(before.steps, () => false);
   const shutDown = listGuestsToShutDown(node, cluster, config);
   const runningAgain = listGuestsToEvacuate(cluster, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
-  const emptied = !wasEmptied ? 'no' : runningAgain.length === 0 ? 'yes' : 'and-used-again';
+  const isEmpty = getDrainScope(before.steps) === 'all' && runningAgain.length === 0;
+  const emptied = isEmpty ? 'yes' : hasPlannedDrain(node, context) ? 'partly' : 'no';
   const baseline = before.before && addRecentKernelErrors(cluster, node, before.before);
   const planned = planStepsAfterUpgrade(node, cluster, reasons, emptied, config, baseline);
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
