@@ -89,8 +89,10 @@ async function readChangedConfigs(guests: readonly VersionedGuest[], cache: Gues
 
 async function readSelectedConfigs(guests: readonly VersionedGuest[], local: HostShell): Promise<GuestConfigs> {
   const configs = new Map<number, GuestConfigFile>();
-  for (let start = 0; start < guests.length; start += maxSelectedFiles) {
-    const read = await tryQuery(local, selectedGuestConfigsQuery(guests.slice(start, start + maxSelectedFiles)));
+  const batches = Array.from({ length: Math.ceil(guests.length / maxSelectedFiles) }, (_, index) =>
+    guests.slice(index * maxSelectedFiles, (index + 1) * maxSelectedFiles),
+  );
+  for (const read of await Promise.all(batches.map((batch) => tryQuery(local, selectedGuestConfigsQuery(batch))))) {
     if (!read.known) return read;
     for (const [vmid, file] of read.value) configs.set(vmid, file);
   }

@@ -48,8 +48,7 @@ export async function readGuestAndHaState(local: HostShell, nowMs: number): Prom
 }
 
 /** Like `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */
-export async function pollGuestAndHaState(context: RunContext): Promise<Omit<GuestAndHaState, 'macs'>> {
-  const nowMs = context.runtime.ports.clock.now();
+export async function pollGuestAndHaState(context: RunContext, nowMs: number): Promise<Omit<GuestAndHaState, 'macs'>> {
   return buildGuestAndHaState(await readResourceFiles(context, { written: haFilesQuery }), getLocalShell(context), nowMs);
 }
 

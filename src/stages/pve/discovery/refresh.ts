@@ -39,7 +39,7 @@ export interface RefreshedClusterState extends ClusterWithGuests {
  * @throws ShellError
  */
 export async function refreshClusterState(context: RunContext): Promise<RefreshedClusterState> {
-  const view = await pollGuestAndHaState(context);
+  const view = await pollGuestAndHaState(context, context.runtime.ports.clock.now());
   if (!view.guests.known) throw new UnreadableStateError(`cannot determine which node each guest is on: ${view.guests.why}`);
   if (!view.ha.known) throw new UnreadableStateError(`cannot read the HA resources: ${view.ha.why}`);
   const previous = context.getClusterState();

@@ -20,7 +20,7 @@ async function createCluster(count = 40) {
   const { world, context } = harness;
   const poll = async () => {
     harness.commands.length = 0;
-    return valueOrDefault((await harness.drive(pollGuestAndHaState(context))).guests, []);
+    return valueOrDefault((await harness.drive(pollGuestAndHaState(context, harness.clock.now()))).guests, []);
   };
   await poll();
   await poll();
