@@ -22,7 +22,10 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
 
 function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
   const needsHostFile = Object.entries(guest.configLines).some(
-    ([key, value]) => /^(dev\d+|hookscript|lxc\..*)$/.test(key) || (value.includes('media=cdrom') && !value.startsWith('none')),
+    ([key, value]) =>
+      /^(dev\d+|hookscript|lxc\..*)$/.test(key) ||
+      (value.includes('media=cdrom') && !value.startsWith('none')) ||
+      isLocalExtraVolume(key, value, world),
   );
   const home = world.node(guest.home);
   const hasServerOnSameNode = world.storages.all.some(
@@ -35,6 +38,12 @@ function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
   );
   const devices = [...guest.localDevices, ...guest.mapped.keys(), ...guest.liveMigrationBlockers, ...guest.bindMounts];
   return needsHostFile || hasServerOnSameNode || devices.length > 0;
+}
+
+/** A disk that is given by path, or a detached one, is never replicated. */
+function isLocalExtraVolume(key: string, value: string, world: RunHistory['world']): boolean {
+  if (/^unused\d+$/.test(key)) return !world.storages.isShared(value.split(':')[0] ?? '');
+  return /^(scsi|sata|virtio|ide)\d+$/.test(key) && value.startsWith('/');
 }
 
 function lacksEquipment(guest: SimGuest, home: SimNode, node: SimNode, world: RunHistory['world']): boolean {

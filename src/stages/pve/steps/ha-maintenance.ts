@@ -246,11 +246,12 @@ async function assertNoHaGuestIsStarting(node: string, context: RunContext): Pro
 }
 
 /**
- * Sets the HA state of guests with the policy `shutdown` to `ignored`, so that proxroll can shut them down itself. If the HA manager
+ * Sets the HA state of the guests that are shut down to `ignored`, so that proxroll can shut them down itself. If the HA manager
  * stopped them, it would kill them after a minute.
  */
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
-  if (!Object.values(context.runtime.config.guests.policy).includes('shutdown')) return;
+  const policies = Object.values(context.runtime.config.guests.policy);
+  if (!policies.includes('shutdown') && !policies.includes('migrate-or-shutdown')) return;
   const { cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !mayGuestBeRunning(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
