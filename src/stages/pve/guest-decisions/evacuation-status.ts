@@ -1,6 +1,7 @@
 /** Determines what still keeps a node from being drained. */
 import { listActiveGuestMoves, listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { getStorageDependencyDepth, guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../gates/dependencies.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/evacuation-method.ts';
@@ -24,7 +25,23 @@ export function listGuestsBlockingDrain(step: DrainStep, situation: Situation): 
     (sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)));
   const here = guests.filter((guest) => guest.node === node && !isSpared(guest));
   const consumers = sparesStopped === true ? [] : listGuestsToStopForStorageOutage(getNodeOrThrow(cluster, node), cluster, config);
-  return [...filterGuestsToEvacuate(here, cluster, situation), ...consumers.filter((guest) => isRunning(guest, situation))];
+  const listRunning = (candidates: readonly GuestFacts[]): readonly GuestFacts[] => [
+    ...filterGuestsToEvacuate(candidates, cluster, situation),
+    ...consumers.filter((guest) => isRunning(guest, situation)),
+  ];
+  const servers = here.filter((guest) => listStoragesProvidedByMachine(guestToMachineIdentity(guest), cluster).length > 0);
+  // Asking the node takes a second for each guest. So the guests that are known to have stopped are only asked about once no other is left,
+  // unless a server's shutdown depends on the answer.
+  const running = listRunning(
+    here.filter((guest) => !hasStopped(guest, situation) || getStorageDependencyDepth(guest, servers, cluster) > 0),
+  );
+  return running.length > 0 ? running : listRunning(here);
+}
+
+/** Returns whether the run has seen the guest's shutdown succeed, and the cluster-wide status agrees. */
+function hasStopped(guest: GuestFacts, { run }: Situation): boolean {
+  const last = listMovesOfGuest(run, guest.vmid).at(-1);
+  return last?.how === 'shutdown' && last.end === 'arrived' && !mayGuestBeRunning(guest);
 }
 
 /** Returns the guests that are really running and may not go down with their node. */
@@ -39,6 +56,8 @@ function isRunning(guest: GuestFacts, situation: Situation): boolean {
   if (last === undefined) return mayGuestBeRunning(guest);
   const wasDown = last.how === 'offline-migration' || last.how === 'start';
   if (last.end === 'under-way') return !wasDown;
+  // One listing answers for all of the node's containers.
+  if (guest.kind === 'lxc' && hasStopped(guest, situation)) return situation.observed.runningContainers(guest.node).includes(guest.vmid);
   return wasDown || isShutdownOperation(last.how) || !mayGuestBeRunning(guest) ? isUp(situation, guest) : true;
 }
 

@@ -30,6 +30,26 @@ const blocking: readonly (readonly [title: string, given: Given, vmids: readonly
   ['a running guest', { guests: running, facts: isNotAsked }, [101]],
   ['a guest of unknown status', { guests: [on('pve1', 101, { status: unknownValue('stale') })] }, [101]],
   ['a stopped guest', { guests: down, facts: isNotAsked }, []],
+  [
+    'only the running guest, without asking about one that is known to have stopped',
+    { guests: [...down, on('pve1', 102)], ...after('shutdown 101 pve1'), facts: isNotAsked },
+    [102],
+  ],
+  ['such a guest that runs again, once no other is left', { guests: down, ...after('shutdown 101 pve1'), facts: isUp }, [101]],
+  [
+    'such a guest that runs again, while its storage server is left',
+    { guests: [on('pve1', 100, nas), on('pve1', 101, { ...onNas, ...stopped })], ...after('shutdown 101 pve1'), facts: isUp },
+    [100, 101],
+  ],
+  ...[[], [101]].map((vmids): [string, Given, readonly number[]] => [
+    `a container that was shut down, if its node lists ${vmids.length} running`,
+    {
+      guests: [on('pve1', 101, { ...stopped, kind: 'lxc' })],
+      ...after('shutdown 101 pve1'),
+      facts: { ...isNotAsked, runningContainers: () => vmids },
+    },
+    vmids,
+  ]),
   ['a guest on another node', { guests: [on('pve2', 101)] }, []],
   [
     'a guest that has become a template',
