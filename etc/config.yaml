@@ -392,6 +392,11 @@
 #   (whole number, 1 to 16)
 #  moves_per_target: 2
 
+#   How many more guests may leave or return at once if they send no data: shutdowns, and containers on shared
+#   storage. `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.
+#   (whole number, 0 to 16)
+#  extra_moves: 2
+
 # How long a step may take before the run pauses.
 #deadlines:
 

@@ -309,6 +309,10 @@ const settings: Readonly<Record<string, Setting>> = {
         },
       }),
   },
+  extra_moves: {
+    chance: 0.2,
+    set: (drawn, stream) => withConfig(drawn, { limits: { ...getLimits(drawn), extra_moves: 1 + stream.int(3) } }),
+  },
   max_workers: { chance: 0.15, set: (drawn, stream) => ({ ...drawn, world: { ...drawn.world, maxWorkers: 1 + stream.int(4) } }) },
   attempts: {
     chance: 0.25,

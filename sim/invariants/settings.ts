@@ -106,22 +106,30 @@ function checkOnlyAllowedRemovals({ facts, world, config }: RunHistory): string 
 
 /**
  * Moves by the HA manager or an operator do not count. Neither do moves of stopped guests, which should not stay down to wait
- * for a slot.
+ * for a slot. Only a container whose disks are all shared may use the extra moves.
  */
 function checkParallelMoveLimit({ facts, world, config }: RunHistory): string | undefined {
-  const { moves_at_once: fromOne, moves_per_target: toOne } = config.limits;
-  const activeMoves = new Map<number, { readonly from: string; readonly to: string }>();
+  const { moves_at_once: fromOne, moves_per_target: toOne, extra_moves: extra } = config.limits;
+  const activeMoves = new Map<number, { readonly from: string; readonly to: string; readonly sendsData: boolean }>();
   const down = new Set<number>();
   const ours = createOwnMoveFilter({ facts, world });
   for (const { event } of facts) {
     if (event.type === 'guest.stopped') down.add(event.vmid);
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'migration.started' && !down.has(event.vmid) && ours(event.vmid)) {
-      activeMoves.set(event.vmid, event);
-      const from = [...activeMoves.values()].filter((move) => move.from === event.from).length;
-      const to = [...activeMoves.values()].filter((move) => move.to === event.to).length;
-      if (from > fromOne) return `${from} guests left ${event.from} at the same time, but the limit is ${fromOne}`;
-      if (to > toOne) return `${to} guests went to ${event.to} at the same time, but the limit is ${toOne}`;
+      const hasReplica = Object.keys(world.spec.guests?.[event.vmid]?.replicas ?? {}).length > 0;
+      const sendsData = !event.title.startsWith('ct ') || hasReplica || (event.copiedDisks ?? []).length > 0;
+      activeMoves.set(event.vmid, { ...event, sendsData });
+      const all = [...activeMoves.values()];
+      for (const [moves, more] of [
+        [all.filter((move) => move.sendsData), 0],
+        [all, extra],
+      ] as const) {
+        const from = moves.filter((move) => move.from === event.from).length;
+        const to = moves.filter((move) => move.to === event.to).length;
+        if (from > fromOne + more) return `${from} guests left ${event.from} at the same time, but the limit is ${fromOne + more}`;
+        if (to > toOne + more) return `${to} guests went to ${event.to} at the same time, but the limit is ${toOne + more}`;
+      }
     }
     for (const vmid of listMovesEndedBy(event, activeMoves)) activeMoves.delete(vmid);
   }

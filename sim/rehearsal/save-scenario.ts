@@ -60,7 +60,11 @@ function omitPrivateReason({ remedy: _remedy, ...skipped }: SkippedMachine): Ski
 function getNonDefaultConfig(config: Config): Readonly<Record<string, unknown>> {
   const defaults = configSchema.parse({}) as Readonly<Record<string, unknown>>;
   const kept = Object.entries(config).filter(([key]) => !omittedConfigKeys.includes(key as keyof Config));
-  return diffFromDefaults(Object.fromEntries(kept), defaults);
+  const changed = diffFromDefaults(Object.fromEntries(kept), defaults);
+  // The default of `extra_moves` depends on which other limits are written.
+  const { extra_moves } = config.limits;
+  if (configSchema.parse({ limits: changed['limits'] }).limits.extra_moves === extra_moves) return changed;
+  return { ...changed, limits: { ...(changed['limits'] as object), extra_moves } };
 }
 
 function diffFromDefaults(

@@ -197,7 +197,7 @@ machines:
   [
     'a policy that is none',
     'guests:\n  by_vmid:\n    101: stop\n',
-    ['/c.yaml:3:10: guests.by_vmid.101 must be one of migrate, migrate-with-disks, restart, shutdown, leave, block, not "stop"'],
+    ['/c.yaml:3:10: guests.by_vmid.101 must be one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block, not "stop"'],
   ],
   [
     'keys that are indented below a value',
@@ -332,8 +332,18 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
   ['a letter of another encoding in a comment', '# f\ufffdr Samstag\ndrain: always\n', { drain: 'always' }],
   [
     'one key of a group: the others keep their defaults',
-    'limits: {moves_at_once: 4}\n',
-    { limits: { ...configSchema.parse({}).limits, moves_at_once: 4 } },
+    'limits: {failed_nodes: 4}\n',
+    { limits: { ...configSchema.parse({}).limits, failed_nodes: 4, extra_moves: 2 } },
+  ],
+  ...['moves_at_once', 'moves_per_target', 'moves_to_one'].map((key): [string, string, object] => [
+    `${key} turns the extra moves off, even with its default value`,
+    `limits: {${key}: 2}\n`,
+    { limits: { ...configSchema.parse({}).limits, extra_moves: 0 } },
+  ]),
+  [
+    'extra moves beside a written limit',
+    'limits: {moves_at_once: 1, extra_moves: 3}\n',
+    { limits: { ...configSchema.parse({}).limits, moves_at_once: 1, extra_moves: 3 } },
   ],
   [
     'a key of a group by its whole name',

@@ -1,6 +1,7 @@
 /** Translates the old spellings in a configuration, so that no other code needs to know them. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { applyWrittenMoveLimits } from '../sections/limits.ts';
 import type { Config } from '../sections/top-level.ts';
 import { addOldPatchDefaults } from './guest-keys.ts';
 import { oldKeys, oldValues } from './keys.ts';
@@ -81,7 +82,7 @@ const TranslatingObject = z.core.$constructor<z.ZodObject>('TranslatingObject', 
   const run = instance._zod.run.bind(instance._zod);
   instance._zod.run = (payload, context) => {
     const { value, issues, origins } = translateOldSpellings(payload.value, context);
-    const parsed = run({ ...payload, value, issues: [...issues] }, context) as z.core.ParsePayload;
+    const parsed = run({ ...payload, value: applyWrittenMoveLimits(value), issues: [...issues] }, context) as z.core.ParsePayload;
     const located = parsed.issues.map((issue) => ({ ...issue, path: [...findWrittenPath(issue.path ?? [], origins)] }));
     return { ...parsed, issues: [...payload.issues, ...located] };
   };

@@ -63,9 +63,24 @@ export const limitsSchema = z
       16,
       'The maximum number of guests that migrate to one node at once, including HA migrations. `max_workers` applies here too.',
     ),
+    extra_moves: integerKey(
+      2,
+      0,
+      16,
+      'How many more guests may leave or return at once if they send no data: shutdowns, and containers on shared storage. `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.',
+    ),
   })
   .prefault({})
   .describe('Limits and thresholds.');
+
+const writtenLimitsSchema = z.looseObject({ limits: z.record(z.string(), z.unknown()) });
+
+/** Turns `extra_moves` off in an unvalidated configuration that limits moves and does not mention it, so that the written limit holds. */
+export function applyWrittenMoveLimits(written: unknown): unknown {
+  const { limits } = writtenLimitsSchema.safeParse(written).data ?? {};
+  if (limits === undefined || (limits['moves_at_once'] ?? limits['moves_per_target']) === undefined) return written;
+  return { ...(written as object), limits: { extra_moves: 0, ...(written as { readonly limits: object }).limits } };
+}
 
 export const deadlinesSchema = z
   .strictObject({

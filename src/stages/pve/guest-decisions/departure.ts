@@ -9,7 +9,7 @@ import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.t
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { isAtIncomingMigrationLimit } from '../placement/concurrency.ts';
+import { getSlotKind, isAtIncomingMigrationLimit, type SlotKind } from '../placement/concurrency.ts';
 import { listMigrationTargets } from '../placement/targets.ts';
 import {
   identifyGuest,
@@ -114,7 +114,7 @@ function migrate(
     return [requestPause(situation, createNoTargetPause(guest, choice.refused, release))];
   }
   const unblock = rememberGuest(guest.vmid, { blockedSinceMs: undefined });
-  if (isTargetBusy(choice.node, cluster, situation)) return [unblock];
+  if (isTargetBusy(choice.node, getSlotKind(guest, how, cluster), cluster, situation)) return [unblock];
   const preparation = prepareOperation(guest, how, situation, cluster);
   if (preparation !== undefined) return preparation;
   if (how === 'halt') return [unblock, ...recordShutdown(guest, getHome(guest, situation), situation), startOperation(guest, how)];
@@ -130,8 +130,8 @@ function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], rel
   });
 }
 
-function isTargetBusy(node: string, cluster: ClusterState, { run, config }: Situation): boolean {
-  return isAtIncomingMigrationLimit(node, listActiveGuestMoves(run), cluster, config.limits);
+function isTargetBusy(node: string, kind: SlotKind, cluster: ClusterState, { run, config }: Situation): boolean {
+  return isAtIncomingMigrationLimit(node, listActiveGuestMoves(run), cluster, config.limits, kind);
 }
 
 /** A guest that the run has already moved here from another node has to go back to that one. */
@@ -190,7 +190,7 @@ export function decideCapacityMove(
   situation: Situation,
 ): GuestDecision | undefined {
   const { observed } = situation;
-  if (!isUnlockedAndDue(situation, guest) || isTargetBusy(to, cluster, situation)) return undefined;
+  if (!isUnlockedAndDue(situation, guest) || isTargetBusy(to, 'regular', cluster, situation)) return undefined;
   const how = guest.kind === 'qemu' ? 'live-migration' : 'restart-migration';
   return once(situation, getDepartureKey(guest), () =>
     passGate(guest, cluster, situation, () => {

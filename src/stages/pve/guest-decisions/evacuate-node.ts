@@ -1,9 +1,10 @@
 /** The goal `off-node`: decides which guest leaves next. proxroll moves guests without HA itself, and only watches the HA manager's moves. */
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
-import { countFreeMigrationSlots } from '../placement/concurrency.ts';
+import { countFreeMigrationSlots, getSlotKind, type SlotKind } from '../placement/concurrency.ts';
 import { act, decideFirst, end, requestPause, type GuestDecision, type WaitingOutcome } from './actions.ts';
 import { findReasonToGiveUp, hasExtraTime } from './after-drain-operation.ts';
 import { decideCapacityMove, decideDeparture, listReadyCapacityMoves } from './departure.ts';
@@ -100,17 +101,23 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const queued = sortGuestsByMemoryDescending(
     idle.filter((guest) => isUnlockedAndDue(situation, guest) && !hasExtraTime(guest, situation)),
   );
-  const hasFreeSlot = countFreeMigrationSlots(node, operations, cluster, config.limits) > down.length;
+  const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(node, operations, cluster, config.limits, kind) > down.length;
+  const hasRegularSlot = isFree('regular');
+  const mayUseExtraSlot = (guest: GuestFacts): boolean =>
+    getSlotKind(guest, chooseEvacuationMethod(guest, cluster, config), cluster) === 'extra' &&
+    isGuestReadyToEvacuate(guest, remaining, cluster, config);
+  const withSlot = hasRegularSlot ? queued : isFree('extra') ? queued.filter(mayUseExtraSlot) : [];
+  const hasFreeSlot = hasRegularSlot || withSlot.length > 0;
   // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
   const capacityMoves = listReadyCapacityMoves(node, situation);
   const mayBegin = (hasFreeSlot && queued.length + capacityMoves.length > 0) || isMaintenanceRequestUnread(node, situation);
   const hold = mayBegin || situation.memory.alertHold !== undefined ? waitForAlerts(step, situation) : undefined;
   if (hold !== undefined) return hold;
-  const freeing = hasFreeSlot ? decideFirst(capacityMoves, (move) => decideCapacityMove(move, node, cluster, situation)) : undefined;
+  const freeing = hasRegularSlot ? decideFirst(capacityMoves, (move) => decideCapacityMove(move, node, cluster, situation)) : undefined;
   if (freeing !== undefined) return freeing;
   const waitsForCapacity = capacityMoves.length > 0 || operations.some(({ from, to }) => from !== to && from !== node && to !== node);
   const autostart = queued.length > 0 ? describeStartingConsumers(node, situation) : undefined;
-  const ready = hasFreeSlot && !waitsForCapacity && autostart === undefined ? sortShutdownsByVmid(queued, cluster, config) : [];
+  const ready = !waitsForCapacity && autostart === undefined ? sortShutdownsByVmid(withSlot, cluster, config) : [];
   const departure = decideFirst(omitShutdownsBehindRefusal(ready, remaining, cluster, situation), (guest) =>
     isGuestReadyToEvacuate(guest, remaining, cluster, config) ? decideDeparture(guest, queued, node, cluster, situation) : undefined,
   );

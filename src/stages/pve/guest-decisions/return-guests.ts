@@ -4,13 +4,21 @@ import { createUserRequestedPauseError } from '../../../engine/lifecycle/control
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isNameServer } from '../../../gates/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { listVmidsAwaitingStart, type TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { findUnsettledHaState, updateHaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
 import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
-import { countFreeMigrationSlots, isAtIncomingMigrationLimit, type InFlightMove } from '../placement/concurrency.ts';
+import {
+  countFreeMigrationSlots,
+  getSlotKind,
+  isAtIncomingMigrationLimit,
+  type InFlightMove,
+  type MigrationConcurrencyLimits,
+  type SlotKind,
+} from '../placement/concurrency.ts';
 import {
   act,
   decideFirst,
@@ -30,7 +38,7 @@ import { findNextNode, findReturnFailure } from './return-failures.ts';
 import { deferMove, findNodeHold, findWindowHold, isHeldBack, startWhereItIs } from './return-hold.ts';
 import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
 import { sendHome } from './send-home.ts';
-import { getAttempts, isBlockedFor, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
+import { getAttempts, isBlockedFor, isInherited, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
 import {
   isGuestNextInStartOrder,
   isHeldByStartDelay,
@@ -153,7 +161,11 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
         need !== 'start' || (isGuestNextInStartOrder(guest, starting, cluster) && !isHeldByStartDelay(guest, starting, situation)),
     );
   const slots = [...operations, ...listHeldSlots(ordered, situation)];
-  const hasFreeSlot = countFreeMigrationSlots(step.node, slots, cluster, situation.config.limits) > 0;
+  const limits = getReturnLimits(step, situation);
+  const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(step.node, slots, cluster, limits, kind) > 0;
+  const free = { regular: isFree('regular'), extra: isFree('extra') };
+  const getKind = (one: AwayGuest): SlotKind => getReturnSlotKind(one, progress, situation);
+  const hasFreeSlot = free.regular || (free.extra && ordered.some((one) => getKind(one) === 'extra'));
   const circumstances: InterruptionCircumstances = {
     starting: listVmidsAwaitingStart([...away.map(({ change }) => change), ...listChangesBeingStarted(step, situation)]),
     leavingMaintenance: isHeld ? undefined : step.node,
@@ -161,8 +173,9 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
   };
   const sent = decideFirst(ordered, (one) => {
     const { guest, change } = one;
-    const isTargetBusy = guest.node !== change.home && isAtIncomingMigrationLimit(change.home, slots, cluster, situation.config.limits);
-    if (!isLeftToHa(one) && (!hasFreeSlot || isTargetBusy)) return undefined;
+    const kind = getKind(one);
+    const isTargetBusy = (): boolean => guest.node !== change.home && isAtIncomingMigrationLimit(change.home, slots, cluster, limits, kind);
+    if (!isLeftToHa(one) && (!free[kind] || isTargetBusy())) return undefined;
     return once(
       situation,
       getReturnKey(one),
@@ -170,6 +183,21 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
     );
   });
   return sent ?? waitForGuests(progress, hasFreeSlot, situation);
+}
+
+/** A container that cannot start on the patched node stays down for a while. So no extra move is used until one has started there. */
+function getReturnLimits({ node }: MoveGuestsBackStep, situation: Situation): MigrationConcurrencyLimits {
+  const { limits } = situation.config;
+  const hasContainerReturned = situation.run.guests.some(
+    (move) => move.how === 'restart-migration' && move.to === node && move.end === 'arrived' && !isInherited(move, situation),
+  );
+  return hasContainerReturned ? limits : { ...limits, extra_moves: 0 };
+}
+
+/** A guest that was moved to make room does not overtake the node's own guests, because it may only fit once they have left. */
+function getReturnSlotKind({ guest, change }: AwayGuest, { step, cluster }: ReturnProgress, { config }: Situation): SlotKind {
+  if (change.kind !== 'guest-moved' || change.home !== step.node || guest.kind !== 'lxc') return 'regular';
+  return getSlotKind(guest, chooseEvacuationMethod(guest, cluster, config), cluster);
 }
 
 /** A request to cancel does not stop a return, because a cancellation undoes the same changes. */

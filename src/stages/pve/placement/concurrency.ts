@@ -1,25 +1,48 @@
 /**
  * Limits how many guests migrate from or to a node at the same time, including the HA manager's migrations. Proxmox VE itself limits only
  * bulk actions and the HA manager.
+ *
+ * Nothing shows reliably whether corosync shares a cable with the migrations. So only `moves_at_once` operations may send data, and only
+ * those that send none may use the `extra_moves`.
  */
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { isOnSharedStorage } from '../../../model/guests/disks.ts';
+import type { EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { GuestOperation } from '../../../model/run/event.ts';
 
 export interface MigrationConcurrencyLimits {
   readonly moves_at_once: number;
   readonly moves_per_target: number;
+  readonly extra_moves: number;
 }
 
 /** A guest operation that is in progress. The nodes `from` and `to` are the same if the guest is only being started or stopped. */
 export interface InFlightMove {
   readonly from: string;
   readonly to: string;
+  /** An operation without these two takes a regular slot. */
+  readonly vmid?: number;
+  readonly how?: GuestOperation;
 }
+
+/** An `extra` slot is for an operation that sends no data, which may also use a free regular one. */
+export type SlotKind = 'regular' | 'extra';
 
 /** The HA manager uses this value if datacenter.cfg does not set `max_workers`. */
 const defaultMaxWorkers = 4;
 
+/** A shutdown sends no data, and neither does the move of a container whose volumes are all known to be shared. */
+export function getSlotKind(guest: GuestFacts, how: GuestOperation | EvacuationMethod | undefined, { storages }: ClusterState): SlotKind {
+  if (how === 'shutdown') return 'extra';
+  if (how !== 'restart-migration' || !guest.config.known) return 'regular';
+  const isShared = guest.config.value.volumes.every((volume) => volume.declaredShared || isOnSharedStorage(volume, guest.node, storages));
+  return isShared ? 'extra' : 'regular';
+}
+
 /**
- * Returns how many more migrations may start now.
+ * Returns how many more operations of this kind may start now.
  *
  * @param node The node that is being drained or that its guests are moving back to.
  */
@@ -28,10 +51,12 @@ export function countFreeMigrationSlots(
   inFlight: readonly InFlightMove[],
   cluster: ClusterState,
   limits: MigrationConcurrencyLimits,
+  kind: SlotKind = 'regular',
 ): number {
   const workers = cluster.maxWorkers ?? defaultMaxWorkers;
   const haMigrations = listMovingHaServices(cluster).filter((service) => service.node === node || service.target === node).length;
-  return Math.max(0, Math.min(limits.moves_at_once, workers - haMigrations) - inFlight.length);
+  const free = Math.min(limits.moves_at_once + limits.extra_moves, workers - haMigrations) - inFlight.length;
+  return Math.max(0, kind === 'extra' ? free : Math.min(free, limits.moves_at_once - countRegularMoves(inFlight, cluster)));
 }
 
 export function isAtIncomingMigrationLimit(
@@ -39,10 +64,19 @@ export function isAtIncomingMigrationLimit(
   inFlight: readonly InFlightMove[],
   cluster: ClusterState,
   limits: MigrationConcurrencyLimits,
+  kind: SlotKind = 'regular',
 ): boolean {
-  const incoming = inFlight.filter((move) => move.to === node && move.from !== node).length;
+  const incoming = inFlight.filter((move) => move.to === node && move.from !== node);
   const haMigrations = listMovingHaServices(cluster).filter((service) => service.target === node).length;
-  return incoming + haMigrations >= Math.min(limits.moves_per_target, cluster.maxWorkers ?? limits.moves_per_target);
+  if (incoming.length + haMigrations >= Math.min(limits.moves_per_target + limits.extra_moves, cluster.maxWorkers ?? Infinity)) return true;
+  return kind === 'regular' && countRegularMoves(incoming, cluster) + haMigrations >= limits.moves_per_target;
+}
+
+function countRegularMoves(moves: readonly InFlightMove[], cluster: ClusterState): number {
+  return moves.filter(({ vmid, how }) => {
+    const guest = valueOrDefault(cluster.guests, []).find((other) => other.vmid === vmid);
+    return guest === undefined || getSlotKind(guest, how, cluster) === 'regular';
+  }).length;
 }
 
 function listMovingHaServices({ ha }: ClusterState) {

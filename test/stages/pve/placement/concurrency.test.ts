@@ -9,7 +9,7 @@ import { knownValue, unknownValue } from '../../../../src/model/query-result.ts'
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { ha, service, clusterState } from '../../../builders.ts';
 
-const limits = { moves_at_once: 3, moves_per_target: 2 };
+const limits = { moves_at_once: 3, moves_per_target: 2, extra_moves: 0 };
 const moving = (vmid: number, from: string, to: string) => ({ ...service(`vm:${vmid}`, from), state: 'migrate', target: to });
 const withHa = (...services: readonly ReturnType<typeof moving>[]): ClusterState => clusterState({ ha: knownValue(ha(services)) });
 const trip = (from: string, to: string): InFlightMove => ({ from, to });
