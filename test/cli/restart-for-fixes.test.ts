@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
-import type { PackageSpec } from '../../sim/world/spec.ts';
+import type { GuestSpec, PackageSpec } from '../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
@@ -12,8 +12,13 @@ const tool: PackageSpec = { name: 'curl', from: '8.14.1-1', to: '8.14.1-2', orig
 const plain: PackageSpec = { name: 'tzdata', from: '1', to: '2', origin: 'Debian:13.2/stable' };
 
 /** Container 120 is enrolled, and container 121 is not. Both get the same updates. */
-async function createProgram(settings: string, onNode: readonly PackageSpec[], inGuests: readonly PackageSpec[] = []) {
-  const container = { kind: 'lxc', on: 'pve2', inside: { pending: inGuests } } as const;
+async function createProgram(
+  settings: string,
+  onNode: readonly PackageSpec[],
+  inGuests: readonly PackageSpec[] = [],
+  more: Partial<GuestSpec> = {},
+) {
+  const container = { kind: 'lxc', on: 'pve2', inside: { pending: inGuests }, ...more } as const;
   const program = await SimulatedProgram.make({
     world: {
       name: 'prod',
@@ -105,4 +110,25 @@ test('all yields to reboot: never, and reboots the node once that is lifted', as
   program.config = 'restart_for_fixes: all\n';
   await program.runs();
   assert.deepEqual(listReboots(), ['pve2']);
+});
+
+test('a planned restart for a fix is dropped if none is set during a pause', async () => {
+  const { program, show, listStops } = await createProgram('restart_for_fixes: none', [], [library]);
+  await program.runs();
+  for (const { apt } of program.world.nodes) apt.unseen.push(toSimPendingPackage(plain, apt.installed));
+  program.config = 'after_first_node: wait\nguests: { patch: { 120: web } }\n';
+  assert.match(await show('plan'), /restart \(the security fix for libssl3t64 is not in use\)/);
+  await program.runs();
+  assert.match(await show('status'), /paused/);
+  program.config = `${program.config}restart_for_fixes: none\n`;
+  await show('resume');
+  assert.match(await show('status'), /3 nodes.* patched/);
+  assert.deepEqual(listStops(), []);
+});
+
+test('the fix of a container under HA is reported once, because it waits for the reboot of its node', async () => {
+  const { program, listWarnings } = await createProgram('', [], [library], { ha: {} });
+  await program.runs();
+  await program.runs();
+  assert.equal(listWarnings().length, 1);
 });
