@@ -7,7 +7,7 @@ import type { DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
 import { getHostFacts, isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
-import { isRebootCertain } from './reboot-decision.ts';
+import { isRebootCertain } from './required-reboot.ts';
 
 type DrainSetting = Config['drain'];
 

@@ -1,21 +1,17 @@
 /** Decides whether a patched node reboots. */
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
-import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
+import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../model/guests/evacuation-method.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import {
-  listCurrentRebootReasons,
-  predictFixRebootReasons,
-  predictRebootReasons,
-  listRebootReasonsAfterUpgrade,
-} from './reboot-reasons.ts';
+import { predictFixRebootReasons, listRebootReasonsAfterUpgrade } from './reboot-reasons.ts';
+import { applyRebootAlways, listRequiredRebootReasons } from './required-reboot.ts';
 import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 import { describeKernelPin, findOutdatedKernelPin } from '../../../model/cluster/kernel-pin.ts';
-import { formatNodeRebootCommand, isRestartOnlyForFixes } from '../../../model/restart-need.ts';
+import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
-import { getNodeSettingKey, getNodeSettings, isNodeNeverRebooted, isRebootOnlyConfig } from '../../../config/node-settings.ts';
+import { getNodeSettingKey, isNodeNeverRebooted } from '../../../config/node-settings.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listPinnedGuests } from './pinned-guests.ts';
 
@@ -84,16 +80,6 @@ export function listPlannedRebootReasons(name: string, facts: HostFacts, set: Pa
   return required.length > 0 || !rebootsNodeForFixes(config, name) ? required : predictFixRebootReasons(facts, set);
 }
 
-/** Returns whether the node is certain to need a reboot. It is not if its only reason is a pending security fix. */
-export function isRebootCertain(name: string, facts: HostFacts, set: PackageSet, config: Config): boolean {
-  const required = listRequiredRebootReasons(name, facts, set, config);
-  return required.length > 0 || (rebootsNodeForFixes(config, name) && isRestartOnlyForFixes(required, facts.unusedFixes));
-}
-
-function listRequiredRebootReasons(name: string, facts: HostFacts, set: PackageSet, config: Config): readonly string[] {
-  return applyRebootAlways(name, isEmptyPackageSet(set) ? listCurrentRebootReasons(facts) : predictRebootReasons(facts, set), set, config);
-}
-
 /** Returns why the configuration does not let proxroll reboot this node. All other obstacles are reported by the checks. */
 export function findRebootBlocker(name: string, cluster: ClusterState, config: Config): string | undefined {
   if (isNodeNeverRebooted(config, name)) return describeRebootNever(name, config);
@@ -108,14 +94,4 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: C
 
 export function describeRebootNever(name: string, config: Config): string {
   return `${getNodeSettingKey(config, name, 'reboot')} is set to never`;
-}
-
-/** With `reboot: always`, a node reboots after every upgrade and in a reboot-only run, even if nothing requires it. */
-function applyRebootAlways(name: string, reasons: readonly string[], set: PackageSet, config: Config): readonly string[] {
-  const { reboot, upgrade } = getNodeSettings(config, name);
-  // A reboot that was requested for all nodes is remaining work on a node that holds it back.
-  const isWanted = reboot === 'always' || (reboot === 'never' && isRebootOnlyConfig(config));
-  if (reasons.length > 0 || !isWanted) return reasons;
-  if (upgrade === 'none') return ['a reboot was requested'];
-  return isEmptyPackageSet(set) ? [] : ['reboot: always'];
 }
