@@ -64,6 +64,8 @@ export class SimGuest {
   statusBefore: GuestRunState;
   changedAtMs = 0;
   startedAtMs = 0;
+  /** The machine type with which a VM was last started, such as `pc-i440fx-10.1+pve0`. */
+  runningMachine: string | undefined;
   /** True once the agent has sent it a DNS query, which puts it into the neighbour table. */
   wasQueried = false;
   pid = 0;

@@ -16,6 +16,7 @@ import type { SimHosts } from '../world/environment.ts';
 import type { SimTask, SimTasks } from '../cluster/tasks.ts';
 import type { SimGuests } from './lifecycle.ts';
 import { MiB } from '../world/spec.ts';
+import { refuseNewerMachine, refuseUidLoss } from './version-refusals.ts';
 
 export interface MigrationWorld extends SimHosts {
   readonly guests: SimGuests;
@@ -124,7 +125,8 @@ export class SimMigration {
 
   #begin(): void {
     const { guest, to } = this.#move;
-    const refused = findMigrationRefusal(this.#world, this.#move);
+    const uidLoss = refuseUidLoss(this.#world, this.#move);
+    const refused = uidLoss === undefined ? findMigrationRefusal(this.#world, this.#move) : { why: uidLoss, lines: [] };
     if (refused !== undefined) {
       if (refused.why === guest.refusal) this.#recordRefusal();
       for (const line of refused.lines) this.#log(line);
@@ -160,7 +162,9 @@ export class SimMigration {
       // A live migration starts a new QEMU on its target.
       const isBroken = guest.failsToStartOn === to.name;
       if (isBroken) this.#recordRefusal();
-      const startError = isBroken ? 'start failed: QEMU exited with code 1' : findGuestStartError(this.#world, guest, to);
+      const startError = isBroken
+        ? 'start failed: QEMU exited with code 1'
+        : (refuseNewerMachine(this.#world, this.#move) ?? findGuestStartError(this.#world, guest, to));
       const { tasks } = this.#world;
       if (to.alive) tasks.end(tasks.start(to, 'qmstart', `${guest.vmid}`), startError ?? 'OK');
       if (startError !== undefined) {

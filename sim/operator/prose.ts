@@ -11,6 +11,7 @@ import { act, joinActions, listNamedGuests, listNamedNodes, repair } from './act
 import type { AdviceAction, AdviceActions, Situation } from './action.ts';
 import { runProgram } from './commands.ts';
 import { listRepairs } from './symptoms.ts';
+import { applyPackageInstall } from '../packages/apt.ts';
 
 interface Instruction extends Situation {
   /** The first group of the pattern. */
@@ -69,6 +70,9 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/compare their repositories/, (it) => (haveEqualRepositories(it) ? [] : undefined)],
   [/recent replica/, ({ guests, context }) => guests.map((guest) => act(() => replicate(guest, context)))],
   [/^make sure that no task is using/, ({ guests, context }) => (guests.some((guest) => hasRunningTask(guest, context)) ? undefined : [])],
+  [/\bpatch (\S+) on its own first|^upgrade (\S+) to pve-manager .* before you undrain/, installNewerVersions],
+  // The repositories of the other nodes do not offer those versions.
+  [/^give another node the same pve-manager and QEMU/, () => undefined],
   [/^raise deadlines\.run/, () => [{ kind: 'set', path: ['deadlines', 'run'], value: 14 * 24 * 60 }]],
   [/^name its server with storage_servers: \{ (\S+): ADDRESS/, nameStorageServer],
   // These only ask the operator to read something or to wait, or they state a fact.
@@ -230,4 +234,12 @@ function replicate(guest: SimGuest, { world }: FaultContext): void {
 
 function hasRunningTask({ vmid }: SimGuest, { world }: FaultContext): boolean {
   return world.tasks.all.some(({ id, status }) => id === String(vmid) && status === undefined);
+}
+
+/** A scenario has only one run at a time, so the operator installs the packages that matter by hand. */
+function installNewerVersions({ name, context: { world } }: Instruction): AdviceActions {
+  const node = world.findNode(name);
+  if (node === undefined) return undefined;
+  const updates = node.apt.upgradable.filter((update) => update.name === 'pve-manager' || update.name === 'pve-qemu-kvm');
+  return updates.map((update) => act(() => applyPackageInstall(world, node, update)));
 }

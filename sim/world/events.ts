@@ -64,6 +64,8 @@ export type WorldEvent =
     }
   /** A fault has kept the guest from starting on the node, or from migrating to it. */
   | { readonly type: 'guest.refused'; readonly vmid: number; readonly title: string; readonly node: string }
+  /** The versions of the target have refused the guest. */
+  | { readonly type: 'migration.incompatible'; readonly vmid: number; readonly title: string; readonly to: string; readonly why: string }
   | { readonly type: 'migration.half'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
   | { readonly type: 'migration.failed'; readonly vmid: number; readonly title: string; readonly why: string }
   | {
@@ -292,6 +294,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.title, text: `starts moving to ${event.to}`, isPrinted: false };
     case 'guest.refused':
       return { subject: event.title, text: `does not get onto ${event.node}`, isPrinted: false };
+    case 'migration.incompatible':
+      return { subject: event.title, text: `is refused by ${event.to}: ${event.why}`, isPrinted: true };
     case 'migration.half':
       return { subject: event.title, text: 'half migrated', isPrinted: false };
     case 'migration.failed':

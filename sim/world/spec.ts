@@ -475,6 +475,8 @@ export interface GuestSpec {
         /** The backup belongs to a destroyed guest of this kind that had the same VMID. */
         readonly ofDestroyed?: 'qemu' | 'lxc';
       };
+  /** The machine type with which a VM was started. The default is its pinned one, or else the newest that its node has. */
+  readonly runningMachine?: string;
   /** The guest's uptime at the start of the simulation. The default is one day. */
   readonly upForMs?: number;
   /** The replicas of the guest's volumes, by node. */

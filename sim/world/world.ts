@@ -36,6 +36,7 @@ import { SimTasks } from '../cluster/tasks.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 import { SimAlertmanager } from '../services/alertmanager.ts';
 import { storeSimRejections } from '../cluster/rejections.ts';
+import { trackRunningMachines } from '../guests/version-refusals.ts';
 
 /** The programs that each operating system lacks. */
 const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
@@ -114,6 +115,7 @@ export class World {
       Object.entries(spec.guests ?? {}).map(([vmid, guest]) => this.#createGuest(Number(vmid), guest)),
     );
     assignGuestUidsOnWrite(this);
+    trackRunningMachines(this);
     this.storages.isUp = (vmid) => this.guests.find(vmid)?.up === true;
     this.storages.findRouter = (node, address) => findRoute(this, node.name, address)?.through;
     trackPoolUsage(this);
@@ -317,6 +319,7 @@ export class World {
     }
     if (!this.#byName.has(spec.on)) throw new Error(`guest ${vmid} is on ${spec.on}, and this world has no such node`);
     guest.initializeTimes(this.timers.now());
+    guest.runningMachine = spec.runningMachine;
     if (guest.up) {
       guest.startedAtMs = this.timers.now() - (spec.upForMs ?? 86_400_000);
       guest.pid = this.node(spec.on).nextPid();

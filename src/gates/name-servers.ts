@@ -2,8 +2,7 @@
 import type { Config } from '../config/schema.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../model/guests/evacuation-method.ts';
-import { getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
-import { getHaNodePriorities, listHaTargetNodes } from '../model/guests/ha-rules.ts';
+import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { listRestartedGuests } from './disrupted-machines.ts';
 import type { MachineDowntimeBlocker } from './disruption.ts';
@@ -86,15 +85,4 @@ export function listNameServersAtRiskInHaMaintenance(node: string, cluster: Clus
   const isMovedByHa = (guest: GuestFacts) => chooseEvacuationMethod(guest, cluster, config) === 'ha-manager';
   const isStopped = (guest: GuestFacts) => !evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
   return servers.every((guest) => restarted.has(guest.vmid) && (isMovedByHa(guest) || isStopped(guest))) ? servers.filter(isMovedByHa) : [];
-}
-
-/** Lists the nodes to which an HA guest can move before maintenance begins, without being moved back at once or taking others along. */
-export function listTargetsBeforeHaMaintenance(guest: GuestFacts, cluster: ClusterState): readonly string[] {
-  const rules = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.rules : undefined;
-  const isTied = (rules?.known === true ? rules.value : []).some(
-    (rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive' && rule.services.includes(getHaServiceId(guest)),
-  );
-  const priorities = getHaNodePriorities(guest, cluster);
-  const getPriority = (node: string): number => priorities[node] ?? Number.NaN;
-  return isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => getPriority(target) >= getPriority(guest.node));
 }

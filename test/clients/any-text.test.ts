@@ -129,6 +129,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   snapshotSupportQuery: () => ['pve1', guest],
   storedBackupsQuery: () => ['pve1', 'local'],
   diskSizesQuery: () => ['shared'],
+  runningMachinesQuery: () => ['pve1'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };
 

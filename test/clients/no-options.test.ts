@@ -59,6 +59,7 @@ import { kernelRouteQuery } from '../../src/stages/pve/clients/routes.ts';
 import { everyClient } from './every-client.ts';
 import { offeredVersionsQuery } from '../../src/clients/apt/offered-versions.ts';
 import { downgradeTrialQuery } from '../../src/stages/pve/clients/downgrade.ts';
+import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machines.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
@@ -94,6 +95,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
   resolvesNameQuery: [resolvesNameQuery],
   diskSizesQuery: [diskSizesQuery],
+  runningMachinesQuery: [runningMachinesQuery],
   isShareUsableQuery: [isShareUsableQuery],
   deviceNumberQuery: [deviceNumberQuery],
   scriptSyntaxErrorQuery: [scriptSyntaxErrorQuery],

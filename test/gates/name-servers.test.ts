@@ -4,7 +4,6 @@ import {
   findNameServerBlocker,
   isNameServer,
   listNameServersAtRiskInHaMaintenance,
-  listTargetsBeforeHaMaintenance,
   mayBeNameServer,
   type OtherNameServer,
 } from '../../src/gates/name-servers.ts';
@@ -13,6 +12,7 @@ import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { clusterState, config, guest, ha, service, volume } from '../builders.ts';
+import { listTargetsBeforeHaMaintenance } from '../../src/model/guests/ha-rules.ts';
 
 type Server = Omit<OtherNameServer, 'address'>;
 

@@ -5,6 +5,7 @@ import type { SimHaNode, SimHaService } from './state.ts';
 import { SimMigration, type MigrationWorld } from '../../guests/migration.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { HaMoveRequest } from '../../world/events.ts';
+import { refuseUidLoss } from '../../guests/version-refusals.ts';
 
 /** The parts of the world that HA services depend on. */
 export interface HaWorld extends MigrationWorld {
@@ -308,6 +309,8 @@ export class SimHaServices {
    * PVE::HA::Resources::PVECT; not recorded). If the move fails, it is restarted only if its node is not in maintenance.
    */
   async #relocate(guest: SimGuest, from: SimNode, to: SimNode): Promise<void> {
+    // Only this check comes before the shutdown, and it leaves no task behind (assert_migration_target).
+    if (refuseUidLoss(this.#world, { guest, from, to }) !== undefined) return;
     if (guest.kind === 'lxc' && guest.up) {
       const status = await this.#world.guests.shutdown(guest, from, 60_000, 'restart-migration');
       if (status !== 'OK' || !from.alive) return;

@@ -7,6 +7,8 @@ import type { SimGuest } from '../../guests/guest.ts';
 import { MiB } from '../../world/spec.ts';
 import { compareVersions } from '../../../src/model/packages/version.ts';
 import { findLocalGuestOrFail, failIfGuestActionRefused } from '../guests/guest-command.ts';
+import { findUidObstacle } from '../../guests/version-refusals.ts';
+import type { SimNode } from '../../hosts/node.ts';
 
 /**
  * Handles only guests of the local node, because proxroll never queries another one.
@@ -47,6 +49,7 @@ function buildVmPreconditions({ world, node }: SimProcess, guest: SimGuest, list
       why: {
         ...(all.length === 0 ? {} : { unavailable_storages: all }),
         ...(missing.length === 0 ? {} : { 'unavailable-resources': missing }),
+        ...describeUidObstacle(guest, node, other),
       },
     };
   });
@@ -94,9 +97,16 @@ function listLocalDisks(isShared: (id: string) => boolean, guest: SimGuest): unk
 }
 
 function buildContainerPreconditions({ world, node }: SimProcess, guest: SimGuest): Record<string, unknown> {
+  const others = world.nodes.filter((other) => other !== node);
+  const refusing = others.filter((to) => findUidObstacle({ guest, from: node, to }) !== undefined);
   return {
-    'allowed-nodes': world.nodes.filter((other) => other !== node).map(({ name }) => name),
-    'not-allowed-nodes': {},
+    'allowed-nodes': others.filter((other) => !refusing.includes(other)).map(({ name }) => name),
+    'not-allowed-nodes': Object.fromEntries(refusing.map((other) => [other.name, describeUidObstacle(guest, node, other)])),
     running: guest.up ? 1 : 0,
   };
+}
+
+function describeUidObstacle(guest: SimGuest, from: SimNode, to: SimNode): Record<string, unknown> {
+  const obstacle = findUidObstacle({ guest, from, to });
+  return obstacle === undefined ? {} : { 'guest-identity-unsupported': obstacle };
 }

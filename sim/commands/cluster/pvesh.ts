@@ -33,6 +33,7 @@ export function simulatePvesh(process: SimProcess): number {
   const [, owner, kind, vmid] = /^\/nodes\/([^/]+)\/(qemu|lxc)\/(\d+)\/feature$/.exec(path) ?? [];
   if (verb === 'get' && owner === process.node.name && options[options.indexOf('--feature') + 1] === 'snapshot')
     return printSnapshotSupport(process, kind === 'lxc' ? 'lxc' : 'qemu', vmid);
+  if (verb === 'get' && path === `/nodes/${process.node.name}/qemu`) return printVms(process, options.includes('--full'));
   const read = verb === 'get' ? getHandlers[path] : undefined;
   if (read === undefined)
     return (verb === 'get' ? printMigrationPreconditions(process, path) : undefined) ?? failWithUnknownPath(process, verb, path);
@@ -40,6 +41,19 @@ export function simulatePvesh(process: SimProcess): number {
   const answer = read(process.world, process.node, type);
   if ('error' in answer) return process.fail(answer.exitCode, answer.error);
   process.out(JSON.stringify(answer.value));
+  return 0;
+}
+
+/** Prints the main fields of the recording `pvesh-nodes-qemu-paused-full`. */
+function printVms(process: SimProcess, isFull: boolean): number {
+  const vms = process.world.guests.on(process.node.name).filter(({ kind }) => kind === 'qemu');
+  const rows = vms.map(({ vmid, name, up, runningMachine }) => ({
+    name,
+    ...(up && isFull ? { 'running-machine': runningMachine } : {}),
+    status: up ? 'running' : 'stopped',
+    vmid,
+  }));
+  process.out(JSON.stringify(rows));
   return 0;
 }
 

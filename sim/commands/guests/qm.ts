@@ -123,7 +123,7 @@ function formatVerboseStatus(process: SimProcess, guest: SimGuest): string {
     ['netout', 0],
     ['pid', up ? guest.pid : undefined],
     ['qmpstatus', guest.status],
-    ['running-machine', up ? 'pc-i440fx-10.2+pve0' : undefined],
+    ['running-machine', up ? guest.runningMachine : undefined],
     ['running-qemu', up ? '10.2.2' : undefined],
     ['status', up ? 'running' : 'stopped'],
     ['tags', guest.tags.length > 0 ? guest.tags.join(';') : undefined],

@@ -67,6 +67,7 @@ export function buildClusterCopy(cluster: ClusterState): ClusterCopy {
             {
               isLocal: (storage) => isLocal(storage, guest.node, storages),
               failback: !stays.has(getHaServiceId(guest)),
+              runningMachine: cluster.runningMachines?.[guest.vmid]?.machine,
               takenAtMs: cluster.takenAtMs,
               takesBytes: memoryUses.get(guest.node)?.guestBytes.get(guest.vmid),
             },

@@ -1,7 +1,7 @@
 /** Converts one guest of a real cluster into a spec, including the parts of its configuration that limit where it can run. */
 import { formatGuestTitle, type GuestConfig, type GuestFacts, type GuestVolume } from '../../../src/model/guests/guest.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
-import { valueOrDefault } from '../../../src/model/query-result.ts';
+import { valueOrDefault, type QueryResult } from '../../../src/model/query-result.ts';
 import { isGuestAgentEnabled } from '../../../src/stages/os-patching/clients/guest-agent.ts';
 import { getGuestMacAddress } from '../../guests/guest.ts';
 import { MiB, type GuestSpec, type HaResourceSpec } from '../../world/spec.ts';
@@ -16,13 +16,15 @@ export interface GuestCopyContext {
   readonly isLocal: (storage: string) => boolean;
   /** True if the HA manager moves the guest back to its node automatically. */
   readonly failback: boolean;
+  /** The machine type with which a VM was started. It is missing if every node has it. */
+  readonly runningMachine?: QueryResult<string> | undefined;
   readonly takenAtMs: number;
   /** The memory that the guest really uses, if it runs. */
   readonly takesBytes: number | undefined;
 }
 
 export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, missing: CopyGapReporter): GuestSpec {
-  const { isLocal, takenAtMs, takesBytes } = context;
+  const { isLocal, takenAtMs, takesBytes, runningMachine } = context;
   const replicas = buildReplicaSpecs(guest, takenAtMs);
   const title = formatGuestTitle(guest);
   // The server's running tasks are reported together with the other tasks that the copy lacks.
@@ -30,6 +32,7 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
   const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, context.failback, missing);
   if (!guest.memoryBytes.known && guest.status.known) missing(`${title}: its memory (${guest.memoryBytes.why}); 2 GiB is assumed`);
   if (!guest.config.known) missing(`${title}: its config (${guest.config.why}); one disk on shared storage is assumed`);
+  if (runningMachine?.known === false) missing(`${title}: its machine version (${runningMachine.why}); the newest of its node is assumed`);
   return {
     kind: guest.kind,
     name: guest.name,
@@ -38,6 +41,7 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
     onBoot: guest.config.known && guest.config.value.onBoot,
     ...(guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {}),
     ...(takesBytes !== undefined && takesBytes < valueOrDefault(guest.memoryBytes, 0) ? { takesBytes } : {}),
+    ...(runningMachine?.known === true ? { runningMachine: runningMachine.value } : {}),
     ...(guest.template ? { template: true } : {}),
     ...(guest.tags.length === 0 ? {} : { tags: guest.tags }),
     ...(guest.pool === undefined ? {} : { pool: guest.pool }),

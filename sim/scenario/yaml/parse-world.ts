@@ -241,6 +241,7 @@ const guestSchema = z.strictObject({
     .optional(),
   'shutdown-time': z.union([z.literal('never'), timeSpanSchema]).optional(),
   'start-time': timeSpanSchema.optional(),
+  'running-machine': z.string().optional(),
   'up-for': timeSpanSchema.optional(),
   backup: z
     .union([
@@ -469,6 +470,7 @@ const fieldByYamlKey: Readonly<Record<string, string>> = {
   'rebalancing-time': 'rebalancingMs',
   'shutdown-time': 'shutdownMs',
   'start-time': 'startMs',
+  'running-machine': 'runningMachine',
   'up-for': 'upForMs',
   'pinned-for': 'pinnedForMs',
   'answers-after': 'answersAfterMs',

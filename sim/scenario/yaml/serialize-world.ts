@@ -47,6 +47,7 @@ const durationKeys: Readonly<Record<string, string>> = {
   forMs: 'for',
   pinnedForMs: 'pinned-for',
   upForMs: 'up-for',
+  runningMachine: 'running-machine',
   leftMs: 'left',
   replacedLeftMs: 'replaced-left',
   everyMs: 'every',

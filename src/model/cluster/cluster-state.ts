@@ -16,6 +16,7 @@ import type { RejectionList } from '../packages/rejection.ts';
 import type { BootFindings } from './boot-history.ts';
 import type { UpdateTrials } from './update-trials.ts';
 import type { KernelDecisions, LeadNodeTrial } from './kernel-waits.ts';
+import type { PackageSet } from '../packages/package-set.ts';
 
 export interface ClusterState {
   readonly takenAtMs: number;
@@ -73,8 +74,19 @@ export interface ClusterState {
   /** What was decided about new kernels when the pending updates were read. It is missing if there was nothing to decide. */
   readonly kernelDecisions?: KernelDecisions;
   readonly leadNodeTrial?: LeadNodeTrial;
+  /** The machine type of each running VM, by VMID. It is read only on nodes whose QEMU is newer than another node's. */
+  readonly runningMachines?: Readonly<Record<number, RunningMachine>>;
+  /** The turns of the run that is being planned, if their order decides where guests can go. A discovered state never has them. */
+  readonly plannedTurns?: readonly { readonly node: string; readonly set: PackageSet }[];
   /** The holder of the cluster-wide lock, which may be this run. */
   readonly lock: QueryResult<'free' | ClusterLockHolder>;
+}
+
+export interface RunningMachine {
+  /** The machine type with which the VM was started, such as `pc-q35-10.1+pve0`. */
+  readonly machine: QueryResult<string>;
+  /** Identifies the QEMU process that was asked, so that it need not be asked again. */
+  readonly process: string | undefined;
 }
 
 /** Maps each network storage to the address or name of its server, or to a list if it has several portals. */

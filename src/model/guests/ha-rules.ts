@@ -67,6 +67,17 @@ export function listHaTargetNodes(guest: GuestFacts, cluster: ClusterState): rea
   return allowed.filter((name) => priorities[name] === highest).sort(compareNamesNaturally);
 }
 
+/** Lists the nodes to which an HA guest can move before maintenance begins, without being moved back at once or taking others along. */
+export function listTargetsBeforeHaMaintenance(guest: GuestFacts, cluster: ClusterState): readonly string[] {
+  const rules = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.rules : undefined;
+  const isTied = (rules?.known === true ? rules.value : []).some(
+    (rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive' && rule.services.includes(getHaServiceId(guest)),
+  );
+  const priorities = getHaNodePriorities(guest, cluster);
+  const getPriority = (node: string): number => priorities[node] ?? Number.NaN;
+  return isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => getPriority(target) >= getPriority(guest.node));
+}
+
 interface ServiceLocation {
   readonly sid: string;
   readonly on: string;

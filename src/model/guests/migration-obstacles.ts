@@ -24,13 +24,10 @@ import type { HostFacts, NodeFacts } from '../cluster/node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { compareVersions, getMajorVersion, getUpstreamVersion } from '../packages/version.ts';
 import { isLiveMigration, type EvacuationMethod } from './evacuation-method.ts';
+import { predictNodeAtTurn } from '../cluster/node-versions.ts';
+import { findUnmetVersionRequirements, getVersionRequirements, type VersionRequirements } from './version-obstacles.ts';
 
 export interface MigrationCheckOptions extends DiskCapacityOptions {
-  /**
-   * Whether to refuse a target with an older QEMU. Use `allow` if the guest's node was upgraded after the guest started, because the
-   * guest then still runs the old QEMU. A target with an older major release of Proxmox VE is always refused.
-   */
-  readonly olderTargets?: 'refuse' | 'allow';
   /**
    * Says whether to refuse a target that is in HA maintenance mode. Use `allow` for a non-HA guest that is returning to its original,
    * healthy node.
@@ -69,7 +66,7 @@ export function createCompatibilityCheck(
   cluster: ClusterState,
   options: MigrationCheckOptions = {},
 ): (target: NodeFacts) => readonly string[] {
-  const requirements = getHostRequirements(guest, options);
+  const requirements = getHostRequirements(guest, cluster, options);
   const cache = getRequirementCache(requirements, cluster);
   const hasLocalVolumes = listLocalDisks(guest, cluster).length > 0;
   return (target) => {
@@ -97,38 +94,39 @@ interface HostRequirements {
   readonly source: string;
   /** True if the guest keeps running while it migrates. */
   readonly isLive: boolean;
-  readonly allowsOlderQemu: boolean;
+  readonly versions: VersionRequirements;
   /** This is missing if the guest's configuration is unknown. */
   readonly storages?: readonly string[];
   readonly bridges?: readonly string[];
   readonly processors?: number | undefined;
   readonly boundFrom?: number | undefined;
   readonly cpuType?: string | undefined;
-  readonly machine?: string | undefined;
   readonly vncClipboard?: boolean | undefined;
 }
 
-function getHostRequirements(guest: GuestFacts, { method, olderTargets }: MigrationCheckOptions): HostRequirements {
+function getHostRequirements(guest: GuestFacts, cluster: ClusterState, { method }: MigrationCheckOptions): HostRequirements {
   // The CPU model and QEMU version do not matter for a container, because it restarts on the target.
   const isLive = guest.kind === 'qemu' && (method === undefined || isLiveMigration(method, guest));
-  const migration = { source: guest.node, isLive, allowsOlderQemu: olderTargets === 'allow' };
+  const migration = { source: guest.node, isLive, versions: getVersionRequirements(guest, cluster, isLive) };
   if (!guest.config.known) return migration;
-  const { volumes, bridges, processors = 1, boundFrom = 0, cpuType, machine, vncClipboard } = guest.config.value;
+  const { volumes, bridges, processors = 1, boundFrom = 0, cpuType, vncClipboard } = guest.config.value;
   const storages = [...new Set(volumes.flatMap((volume) => volume.storage ?? []))].sort();
-  return { ...migration, storages, bridges, processors, boundFrom, cpuType, machine, vncClipboard };
+  return { ...migration, storages, bridges, processors, boundFrom, cpuType, vncClipboard };
 }
 
 type UnmetRequirements = Readonly<Record<'storages' | 'hardware' | 'platform', readonly string[]>>;
 
 function findUnmetRequirements(requirements: HostRequirements, target: NodeFacts, cluster: ClusterState): UnmetRequirements {
   const source = cluster.nodes.find(({ name }) => name === requirements.source);
+  const atTurn = predictNodeAtTurn(target, requirements.source, cluster);
   return {
     storages: findStorageObstacles(requirements, target.name, cluster),
     hardware: [...findCpuCountObstacles(requirements, target), ...findNetworkObstacles(requirements, source, target, cluster)],
     platform: [
       // An unreachable target is reported by `findTargetNodeObstacles`.
       ...(source === undefined || !target.host.answered ? [] : findReleaseObstacles(source, target)),
-      ...findPlatformObstacles(requirements, getHostFacts(source), getHostFacts(target)),
+      ...findPlatformObstacles(requirements, getHostFacts(source), getHostFacts(atTurn)),
+      ...(source === undefined ? [] : findUnmetVersionRequirements(requirements.versions, source, atTurn)),
     ],
   };
 }
@@ -147,7 +145,7 @@ function getRequirementCache(requirements: HostRequirements, cluster: ClusterSta
 
 /** Lists what the target's CPUs and mapped devices are known to lack for the guest. A VM is assumed to migrate live. */
 export function findHardwareObstacles(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
-  const requirements = getHostRequirements(guest, {});
+  const requirements = getHostRequirements(guest, cluster, {});
   const [from, to] = [cluster.nodes.find(({ name }) => name === guest.node), target].map(getHostFacts);
   return [
     ...(cluster.mappings?.known === true ? findMappingObstacles(guest, target.name, cluster) : []),
@@ -351,13 +349,7 @@ function findPlatformObstacles(requirements: HostRequirements, from: HostFacts |
   if (from === undefined || to === undefined) return [];
   const architecture = findArchitectureObstacles(from, to);
   if (architecture.length > 0) return architecture;
-  const { isLive, allowsOlderQemu } = requirements;
-  return [
-    ...(isLive ? findCpuModelObstacles(requirements, from, to) : []),
-    ...(isLive && !allowsOlderQemu ? findQemuVersionObstacles(from, to) : []),
-    ...findMachineVersionObstacles(requirements, to),
-    ...(isLive ? findClipboardObstacles(requirements, from, to) : []),
-  ];
+  return requirements.isLive ? [...findCpuModelObstacles(requirements, from, to), ...findClipboardObstacles(requirements, from, to)] : [];
 }
 
 function getPveMajorVersion({ pveVersion }: HostFacts): number | undefined {
@@ -395,25 +387,6 @@ function isArm({ cpuModel }: HostFacts): boolean {
 
 function getCpuVendor(model: string): 'AMD' | 'Intel' | undefined {
   return /\bAMD\b/i.test(model) ? 'AMD' : /\bIntel\b/i.test(model) ? 'Intel' : undefined;
-}
-
-/** An older QEMU may not support the machine type of a newer one. Different package revisions of the same QEMU version are compatible. */
-function findQemuVersionObstacles(from: HostFacts, to: HostFacts): readonly string[] {
-  const [onSource, onTarget] = [getQemuVersion(from), getQemuVersion(to)];
-  if (onSource === undefined || onTarget === undefined || onSource === onTarget) return [];
-  return compareVersions(getUpstreamVersion(onTarget), getUpstreamVersion(onSource)) < 0
-    ? [`its QEMU ${onTarget} is older than ${onSource}`]
-    : [];
-}
-
-/** A VM with a pinned machine version starts only if QEMU knows that version. */
-function findMachineVersionObstacles({ machine }: HostRequirements, to: HostFacts): readonly string[] {
-  const wanted = /-(\d+\.\d+)(\+pve\d+)?$/.exec(machine ?? '')?.[1];
-  const onTarget = getQemuVersion(to);
-  if (machine === undefined || wanted === undefined || onTarget === undefined) return [];
-  return compareVersions(getUpstreamVersion(onTarget), wanted) < 0
-    ? [`its machine version is ${machine}, but that node only has QEMU ${onTarget}`]
-    : [];
 }
 
 /** A VM with the VNC clipboard cannot be migrated live on Proxmox VE 8, or on version 9 with a QEMU older than 10.1. */

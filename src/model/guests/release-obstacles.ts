@@ -8,6 +8,7 @@ import { getPveRelease, hasMixedPveReleases, isAwaitingReleaseReboot, newestPveR
 import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaTargetNodes } from './ha-rules.ts';
+import { listUnavoidableHaTargets } from './ha-version-targets.ts';
 
 /** Explains why the releases of the two nodes forbid moving any guest from `source` to `target`, whether it is running or not. */
 export function findReleaseObstacles(source: NodeFacts, target: NodeFacts): readonly string[] {
@@ -28,14 +29,17 @@ export function isOnNewerRelease(node: string, other: string, { nodes }: Pick<Cl
 }
 
 /**
- * Lists the nodes that the HA manager may pick for the guest, although their release rules them out. All of its candidates count, because
+ * Lists the nodes that the HA manager may pick for the guest, although their release or their versions rule them out. All of its candidates count, because
  * its choice among them depends on the load at that moment.
  */
 export function listHaTargetsOnWrongRelease(guest: GuestFacts, cluster: ClusterState): readonly string[] {
-  if (!hasMixedPveReleases(cluster)) return [];
+  const refusing = listUnavoidableHaTargets(guest, cluster);
+  if (!hasMixedPveReleases(cluster)) return refusing;
   const source = getNodeOrThrow(cluster, guest.node);
   const candidates = new Set(listHaTargetNodes(guest, cluster));
-  return cluster.nodes.flatMap((node) => (candidates.has(node.name) && findReleaseObstacles(source, node).length > 0 ? [node.name] : []));
+  return cluster.nodes.flatMap((node) =>
+    refusing.includes(node.name) || (candidates.has(node.name) && findReleaseObstacles(source, node).length > 0) ? [node.name] : [],
+  );
 }
 
 export interface HaFailback {

@@ -167,7 +167,7 @@ const judged: readonly [obligation: string, guest: GuestFacts, method: Evacuatio
   ];
 for (const [obligation, who, method, where, expected] of judged)
   test(obligation, () => {
-    const obstacles = findMigrationObstacles(who, 'pve2', where, { method, olderTargets: 'allow' }).join('; ');
+    const obstacles = findMigrationObstacles(who, 'pve2', where, { method }).join('; ');
     if (expected === 'free') assert.equal(obstacles, '');
     else assert.match(obstacles, expected);
   });

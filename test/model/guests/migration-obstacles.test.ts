@@ -70,7 +70,6 @@ const free: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
     'an older QEMU is no obstacle when guests still run the QEMU of before',
     guest(101),
     withNode('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': '9.2.0-1' }) } }),
-    { olderTargets: 'allow' },
   ],
   ['a bridge that the own node does not show either is left to the migration', guest(101, { configFacts: { bridges: ['ovs7'] } }), usual],
   [
@@ -231,15 +230,17 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
     [
       'a running VM does not go to an older QEMU',
       guest(101),
-      withNode('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': '9.2.0-5' }) } }),
-      /QEMU 9.2.0-5 is older/,
+      {
+        ...withNode('pve2', { facts: { versions: knownValue({ 'pve-qemu-kvm': '9.2.0-5' }) } }),
+        runningMachines: { 101: { machine: knownValue('pc-i440fx-10.0+pve0'), process: undefined } },
+      },
+      /started as pc-i440fx-10.0\+pve0, but that node only has QEMU 9.2.0-5/,
     ],
     [
       'an older release takes nobody, not even guests that run the QEMU of before',
       guest(101),
       withNode('pve2', { facts: { pveVersion: knownValue('8.4.1') } }),
       /it runs Proxmox VE 8, and guests cannot migrate there from release 9/,
-      { olderTargets: 'allow' },
     ],
   ];
 for (const [obligation, who, where, expected, options] of held)

@@ -5,7 +5,7 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { canTryInstalledVersions } from '../plan/canaries.ts';
-import { buildNodePlan } from '../plan/plan.ts';
+import { buildNodePlan, withPlannedTurns } from '../plan/plan.ts';
 import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { withPlannedKernelPins } from '../plan/kernel-pin.ts';
@@ -87,7 +87,8 @@ export interface ClusterChangesOwnedByRun {
 
 export function createPreflightContext(observed: ClusterState, config: Config, scope: PreflightScope): PreflightContext {
   // Right before a reboot, only the pin that is really in place counts.
-  const cluster = scope.when === 'before-node' && scope.reboots === true ? observed : withPlannedKernelPins(observed, config);
+  const pinned = scope.when === 'before-node' && scope.reboots === true ? observed : withPlannedKernelPins(observed, config);
+  const cluster = scope.when === 'start' ? withPlannedTurns(pinned, config, scope.only ?? []) : pinned;
   const inQuestion = cluster.nodes.filter((node) => isInScope(node, cluster, config, scope));
   const scopes = new Map(inQuestion.map((node) => [node.name, predictNodeDrainScope(node, cluster, config, scope)]));
   const temporaryChanges = scope.temporaryChanges ?? config.rollback?.inherited ?? [];

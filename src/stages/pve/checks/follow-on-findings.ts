@@ -89,7 +89,7 @@ function isLockedByReportedTask({ subject }: Finding, { cluster, guestsByTitle, 
 function lacksOnlyATarget(title: string, { cluster, config, guestsByTitle, offlineOrUnreachable }: Causes): boolean {
   const guest = guestsByTitle.get(title);
   if (guest === undefined || offlineOrUnreachable.every(({ name }) => name === guest.node)) return false;
-  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+  const options = getMigrationOptions(guest, cluster, config);
   return (
     findReasonsGuestCannotMove(guest, cluster, options).length === 0 &&
     cluster.nodes.every(({ name }) => name === guest.node || findMigrationObstacles(guest, name, cluster, options).length > 0)

@@ -132,6 +132,8 @@ function describeNodeObjections(
             return [`the node has no device for the resource mapping of ${names.join(', ')}`];
           case 'blocking-ha-resources':
             return [`an HA affinity rule with ${names.join(', ')} keeps the guest off that node`];
+          case 'guest-identity-unsupported':
+            return ['its pve-manager is too old to keep the uid of the guest'];
           default:
             return [`${key}: ${names.join(', ')}`];
         }

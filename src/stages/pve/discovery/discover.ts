@@ -50,6 +50,7 @@ import type { LeadNodeStatus } from '../../../model/cluster/kernel-waits.ts';
 import { KernelWaits, readWithLeadNodeReview } from './kernel-waits.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
 import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
+import { addRunningMachines } from './running-machines.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -138,7 +139,7 @@ async function readCluster(
     ...(await kernelWaits.summarize()),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const sized = await addMissingDiskSizes(state, reachable, runtime.config, previous);
+  const sized = await addMissingDiskSizes(await addRunningMachines(state, reachable, previous), reachable, runtime.config, previous);
   const decided = withShutdownFallbacks(await addStatusOfIsolatedGuests(sized, runtime), runtime.config);
   const observed = await addBootFindings(decided, runtime.config, reachable);
   const live = withoutClearedFailures(await recordKernelEvidence(observed, runtime, previous !== undefined));

@@ -170,7 +170,7 @@ export function listReadyCapacityMoves(node: string, situation: Situation): read
   const { run, config } = situation;
   const { guests, cluster } = situation.observed.cluster();
   const operations = listActiveGuestMoves(run);
-  const options = { reservedBytes: getMemoryReservedForMoves(operations, cluster), olderTargets: 'allow', haMaintenance: 'allow' } as const;
+  const options = { reservedBytes: getMemoryReservedForMoves(operations, cluster), haMaintenance: 'allow' } as const;
   const hasFailed = (vmid: number): boolean => getAttempts(situation, vmid).failures.length > 0;
   return listPendingMovesToFreeCapacity(node, guests, run, hasFailed).flatMap(({ guest, move: { to } }) => {
     const method = chooseEvacuationMethod(guest, cluster, config);

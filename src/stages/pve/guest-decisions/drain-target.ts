@@ -35,7 +35,6 @@ export function chooseDrainTarget(
     alsoLeaving: queued.filter(
       (other) => other.vmid !== guest.vmid && evacuationNeedsTargetNode(chooseEvacuationMethod(other, cluster, config)),
     ),
-    olderTargets: 'allow' as const,
     ...omitUndefined({ planned: findPlannedTargetNode(guest, guest.node, run) }),
   };
   // A node to which this guest has already failed to migrate is only tried again if no other node can take the guest.

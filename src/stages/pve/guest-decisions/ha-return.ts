@@ -18,6 +18,7 @@ import { isPermanentFailure } from './ha-failures.ts';
 import { findHaFailure, listFailedReturnTasks } from './return-failures.ts';
 import { getAttempts, isUp, type Situation } from './situation.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
+import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../model/guests/version-obstacles.ts';
 
 export const policyObstacle = 'the policy for this guest does not allow migration';
 
@@ -58,6 +59,7 @@ export function recordStrandedHaGuests(
     if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestChange(run, guest.vmid) !== undefined) return [];
     // The reported status of a guest on an offline node may be minutes old.
     if (isOnNewerRelease(guest.node, node, cluster) || !mayGuestBeRunning(guest) || !getNodeOrThrow(cluster, guest.node).online) return [];
+    if (describeStayOnNewerVersion(guest, predictNodeAfterOwnTurn(node, cluster, config), cluster) !== undefined) return [];
     if (guest.ha === undefined) return [recordChange({ kind: 'guest-moved', ...identifyGuest(guest, node), to: guest.node })];
     const isWanted = isSettled && acceptsHaServices(node, cluster) && isNodeAtLeastAsPreferred(guest, node, cluster);
     return isWanted ? [recordChange({ kind: 'ha-moved', ...identifyGuest(guest, node) })] : [];
@@ -108,7 +110,6 @@ export function requestHaMoveHome(
 function explainIgnoredRequests(guest: GuestFacts, home: string, situation: Situation): string {
   const { cluster } = situation.observed.cluster();
   const options = getMigrationOptions(guest, cluster, situation.config, {
-    olderTargets: 'allow',
     nearlyFull: 'allow',
     forbiddenTargets: [],
   });

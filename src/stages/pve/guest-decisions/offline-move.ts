@@ -13,6 +13,8 @@ import { identifyGuest, recordChange, rememberGuest, startOperation, type GuestA
 import { chooseDrainTarget } from './drain-target.ts';
 import { deriveGuestState, findGuestChange, getOfflineMovePhase } from './guest-state.ts';
 import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
+import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
 
 /**
  * Returns the operation with which an evacuation method begins.
@@ -96,10 +98,12 @@ export function listMigrationFailures(vmid: number, situation: Situation): reado
   return getAttempts(situation, vmid).failures.filter(({ how }) => how !== 'halt');
 }
 
-/** Returns the node to which a guest that failed to start should go back, provided that it is online and its release allows that. */
+/** Returns the node to which a guest that failed to start should go back, provided that it is online and its versions allow that. */
 export function findOnlineFallbackNode(vmid: number, node: string, cluster: ClusterState, { run, config }: Situation): string | undefined {
   const fallbackNode = findFallbackNodeAfterFailedStart(listMovesOfGuest(run, vmid), node, config.attempts.guest);
   if (fallbackNode === undefined) return undefined;
+  const guest = valueOrDefault(cluster.guests, []).find((candidate) => candidate.vmid === vmid);
+  if (guest !== undefined && findVersionObstacles({ ...guest, node }, fallbackNode, cluster, false).length > 0) return undefined;
   const target = getNodeOrThrow(cluster, fallbackNode);
   return target.online && findReleaseObstacles(getNodeOrThrow(cluster, node), target).length === 0 ? fallbackNode : undefined;
 }

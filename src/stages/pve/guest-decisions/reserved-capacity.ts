@@ -113,7 +113,6 @@ export function listCapacityObstaclesToGuestReturn(
   const residents = getResidentVmids(home, run);
   if (!guests.some((other) => other.node === home && mayGuestBeRunning(other) && !residents.has(other.vmid))) return [];
   const options = {
-    olderTargets: 'allow',
     haMaintenance: 'allow',
     forbiddenTargets: [],
     reservedBytes: getMemoryReservedForMoves(listActiveGuestMoves(run), cluster),

@@ -19,6 +19,7 @@ import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGu
 import { getJob, removeOwnJob } from './power.ts';
 import { isBeforeRetryOfReturn } from './return-failures.ts';
 import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from './situation.ts';
+import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../model/guests/version-obstacles.ts';
 
 export interface AwayGuest {
   readonly guest: GuestFacts;
@@ -247,10 +248,19 @@ function wasRestartedAfterFailedReturn({ vmid, node }: GuestFacts, home: string,
   return moves.some((move) => move.how === 'offline-migration' && move.end === 'stayed' && move.begun !== false && move.from === node);
 }
 
-/** No guest moves to an older release, so the move becomes permanent. A guest that is down must be started first. */
+/**
+ * No guest moves to an older release or to versions that refuse it, so the move becomes permanent. It stays open if the node's pending
+ * updates will let the guest return. A guest that is down must be started first.
+ */
 function keepOnNewerRelease(guest: GuestFacts, change: TemporaryGuestChange, situation: Situation): readonly GuestAction[] | undefined {
-  const detail = describeStayOnNewerRelease(guest.node, change.home, situation.observed.cluster().cluster);
-  return detail !== undefined && isUp(situation, guest) ? [closeChange(change, { detail, staysOn: guest.node })] : undefined;
+  const { cluster } = situation.observed.cluster();
+  const release = describeStayOnNewerRelease(guest.node, change.home, cluster);
+  const detail = release ?? describeStayOnNewerVersion(guest, getNodeOrThrow(cluster, change.home), cluster);
+  if (detail === undefined || !isUp(situation, guest)) return undefined;
+  const patchedHome = predictNodeAfterOwnTurn(change.home, cluster, situation.config);
+  if (release !== undefined || describeStayOnNewerVersion(guest, patchedHome, cluster) !== undefined)
+    return [closeChange(change, { detail, staysOn: guest.node })];
+  return [skipGuest(guest.vmid, `until ${change.home} is patched, ${detail}`)];
 }
 
 function reviewSuspendedHaGuest(

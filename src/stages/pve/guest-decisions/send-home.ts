@@ -51,7 +51,6 @@ function moveHome(guest: GuestFacts, home: string, circumstances: InterruptionCi
   if (method === 'ha-manager') return [recordChange({ kind: 'ha-moved', ...identifyGuest(guest, home) })];
   const verdict = phase === undefined ? observed.gate(guest, cluster, circumstances) : ({ kind: 'proceed' } as const);
   const options = getMigrationOptions(guest, cluster, config, {
-    olderTargets: 'allow',
     haMaintenance: 'allow',
     nearlyFull: 'allow',
     forbiddenTargets: [],

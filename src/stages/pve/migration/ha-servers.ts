@@ -1,5 +1,6 @@
 /**
- * Moves servers in HA containers off a node before its HA maintenance begins. The HA manager does not bring such a guest back by itself, so
+ * Moves servers in HA containers, and HA guests that some nodes would refuse, off a node before its HA maintenance begins.
+ * The HA manager does not bring such a guest back by itself, so
  * the return step chooses the moment, once the disruption gate agrees.
  */
 import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
@@ -7,10 +8,10 @@ import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance, isNameServer } from '../../../gates/name-servers.ts';
+import { listNameServersAtRiskInHaMaintenance, isNameServer } from '../../../gates/name-servers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
+import { hasHaFailback, listTargetsBeforeHaMaintenance } from '../../../model/guests/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { listHaServices } from '../discovery/ha-settled.ts';
@@ -21,6 +22,9 @@ import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts'
 import { servesBackupsOrFiles } from '../discovery/dependencies.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
+import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { listRefusingHaTargets, listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
@@ -104,6 +108,30 @@ export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMainte
     for (const target of chooseTarget(guest, cluster, context)) await moveAhead(guest, target, cluster, step, context);
 }
 
+/** Moves the guests for which the HA manager could pick a node that refuses them, or from which they could not return. */
+export async function moveGuestsToSuitableVersions(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+  const { config } = context.runtime;
+  const listGuests = (cluster: ClusterState): readonly GuestFacts[] =>
+    listActiveGuests(cluster, step.node).filter(
+      (guest) =>
+        guest.ha?.requested === 'started' &&
+        chooseEvacuationMethod(guest, cluster, config) === 'ha-manager' &&
+        listSuitableHaTargets(guest, cluster, config).length > 0 &&
+        !hasBegunToLeave(guest, cluster),
+    );
+  if (listGuests(context.getClusterState()).length === 0) return;
+  const { cluster } = await refreshClusterState(context);
+  for (const guest of listGuests(cluster)) {
+    const [target] = chooseTarget(guest, cluster, context, listSuitableHaTargets(guest, cluster, config));
+    const isLeaving = target !== undefined && (await moveAhead(guest, target, cluster, step, context));
+    const refusing = listRefusingHaTargets(guest, cluster);
+    if (!isLeaving && refusing.length > 0)
+      throw new StepNotAllowedError(
+        `${formatGuestTitle(guest)} must leave first, because the HA manager could pick ${refusing.join(' or ')} with older versions, and its move has not begun`,
+      );
+  }
+}
+
 /** Returns true once the HA manager has begun the move, and false if it has dropped the request or not read it yet. */
 async function moveAhead(
   guest: GuestFacts,
@@ -162,12 +190,15 @@ function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
 }
 
 /** Returns a list with the target, or an empty list if no suitable node can take the guest. */
-function chooseTarget(guest: GuestFacts, cluster: ClusterState, context: RunContext): readonly string[] {
-  const suitable = listTargetsBeforeHaMaintenance(guest, cluster);
+function chooseTarget(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  context: RunContext,
+  suitable = listTargetsBeforeHaMaintenance(guest, cluster),
+): readonly string[] {
   const planned = findPlannedTargetNode(guest, guest.node, context.state());
   const choice = chooseMigrationTarget(guest, cluster, context.runtime.config, {
     exclude: cluster.nodes.flatMap(({ name }) => (suitable.includes(name) ? [] : [name])),
-    olderTargets: 'allow',
     ...(planned === undefined ? {} : { planned }),
   });
   return 'node' in choice ? [choice.node] : [];

@@ -1,10 +1,11 @@
-/** Reports the HA guests that the HA manager could migrate to an older release of Proxmox VE when their node is drained. */
+/** Reports the HA guests that the HA manager could migrate to an older release of Proxmox VE, or to a node that refuses them, when their node is drained. */
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, type GuestPolicyConfig } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { findReleaseObstacles, formatHaIgnoreCommands, listHaTargetsOnWrongRelease } from '../../../model/guests/release-obstacles.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
+import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
 
 /**
  * @param guests The guests that would be migrated off `node`.
@@ -23,9 +24,14 @@ export function describeHaReleaseRisk(
     .filter(({ targets }) => targets.length > 0);
   if (source === undefined || atRisk.length === 0) return undefined;
   const titles = atRisk.map(({ guest }) => formatGuestTitle(guest));
-  const reasons = cluster.nodes
-    .filter(({ name }) => atRisk.some(({ targets }) => targets.includes(name)))
-    .map((target) => `${target.name}: ${findReleaseObstacles(source, target).join('; ')}`);
+  const reasons = cluster.nodes.flatMap((target) => {
+    const sent = atRisk.filter(({ targets }) => targets.includes(target.name));
+    const release = findReleaseObstacles(source, target);
+    const obstacles = new Set(
+      sent.flatMap(({ guest }) => (release.length > 0 ? release : findVersionObstacles(guest, target.name, cluster))),
+    );
+    return sent.length === 0 ? [] : [`${target.name}: ${[...obstacles].join('; ')}`];
+  });
   const them = titles.length === 1 ? 'it' : 'them';
   return {
     subject: node,

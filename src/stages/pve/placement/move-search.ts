@@ -22,6 +22,9 @@ import { solvePlacement, type PlacementSolution } from './solver/solve.ts';
 import { listForbiddenHaTargets } from './forbidden-ha-targets.ts';
 import { getMemoryCapacity, getMigrationOptions } from './targets.ts';
 import { getNodeSettings, listNodesWithout } from '../../../config/node-settings.ts';
+import { hasMixedNodeVersions, lacksUidSupport, supportsUids, withPendingPackages } from '../../../model/cluster/node-versions.ts';
+import { listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
+import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
 
 /** Holds the solver's input and output, along with the guests that its indexes refer to. */
 export interface GuestMoveSearchResult {
@@ -59,6 +62,7 @@ export function searchGuestMoves(
     upgradingQemu,
     config.guests,
     config.return_guests,
+    config.manualNode,
     config.limits,
     listNodesWithout('receive_guests', config),
   ]);
@@ -102,6 +106,7 @@ function buildPlacementProblem(
     const excluded = names.map(
       (target, index) => unfit[index] === true || (!leaving.includes(name) && isOnNewerRelease(target, name, cluster)),
     );
+    const isTiedToOwnTurn = mustWaitForOwnTurn(name, cluster);
     for (const guest of valueOrDefault(cluster.guests, [])) {
       if (guest.node !== name || !mayGuestBeRunning(guest) || !isMigratedOnDrain(guest, cluster, config)) continue;
       const method = chooseEvacuationMethod(guest, cluster, config);
@@ -109,7 +114,7 @@ function buildPlacementProblem(
       // A preflight check reports a guest that the HA manager could send to an older release or to a forbidden node.
       if (leaving.includes(name) && listForbiddenHaTargets(guest, cluster, config).length > 0) continue;
       if (method === 'ha-manager' && leaving.includes(name) && listHaTargetsOnWrongRelease(guest, cluster).length > 0) continue;
-      const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+      const options = getMigrationOptions(guest, cluster, config);
       const findIncompatibilities = createCompatibilityCheck(guest, cluster, options);
       // If guests are not moved back, a node with `receive_guests: false` does not get its former guests during another node's turn either.
       const mayReturn = config.return_guests || method === 'ha-manager' || getNodeSettings(config, name).receive_guests;
@@ -131,12 +136,14 @@ function buildPlacementProblem(
         bytes,
         node,
         allowed: shared,
-        ...describeMover(guest, method, names, cluster),
-        ...(isMethodUsableForRebalancing(method) ? {} : { neverDisplaced: true }),
+        ...describeMover(guest, method, names, cluster, config),
+        ...(isMethodUsableForRebalancing(method) && !isTiedToOwnTurn ? {} : { neverDisplaced: true }),
       });
     }
   }
-  const lastResort = names.map((target) => leaving.some((name) => isOnNewerRelease(target, name, cluster)));
+  const lastResort = names.map((target) =>
+    leaving.some((name) => isOnNewerRelease(target, name, cluster) || isOneWayTarget(target, name, cluster, config)),
+  );
   return {
     guests,
     problem: {
@@ -145,7 +152,10 @@ function buildPlacementProblem(
       turns: leaving.map((name) => names.indexOf(name)),
       ...(leaving.includes(cluster.ownNode) ? { last: names.indexOf(cluster.ownNode) } : {}),
       returns: config.return_guests,
-      oneWay: upgradingQemu.length > 0,
+      oneWay:
+        upgradingQemu.length > 0 ||
+        cluster.nodes.some((node) => leaving.includes(node.name) && lacksUidSupport(node) && supportsUids(withPendingPackages(node))),
+      ...(cluster.plannedTurns === undefined ? {} : { isOrderFixed: true }),
       ...(lastResort.includes(true) ? { lastResort } : {}),
       ...getAffinityRules(guests, cluster),
       ...(isBasicHaScheduler(cluster.crs) ? { services: countOtherHaServices(names, guests, cluster) } : {}),
@@ -154,15 +164,28 @@ function buildPlacementProblem(
   };
 }
 
+/**
+ * Returns whether the node's guests must not make room for others. On a newer node they would get a uid and could not come back, and their
+ * own targets may count on upgrades that have not happened yet.
+ */
+function mustWaitForOwnTurn(name: string, cluster: ClusterState): boolean {
+  if (!hasMixedNodeVersions(cluster)) return false;
+  const mayGetUid = cluster.nodes.some(supportsUids) && cluster.nodes.some((node) => node.name === name && lacksUidSupport(node));
+  return mayGetUid || cluster.plannedTurns !== undefined;
+}
+
 function describeMover(
   guest: GuestFacts,
   method: EvacuationMethod,
   names: readonly string[],
   cluster: ClusterState,
+  config: Config,
 ): Pick<PlacementGuest, 'mover' | 'managed' | 'noFailback'> {
   if (method !== 'ha-manager') return { mover: 'us' };
   const priorityByNode = getHaNodePriorities(guest, cluster);
-  const managed = { sid: getHaServiceId(guest), priorities: names.map((name) => priorityByNode[name]) };
+  const suitable = listSuitableHaTargets(guest, cluster, config);
+  const isCandidate = (name: string): boolean => suitable.length === 0 || name === guest.node || suitable.includes(name);
+  const managed = { sid: getHaServiceId(guest), priorities: names.map((name) => (isCandidate(name) ? priorityByNode[name] : undefined)) };
   return { mover: 'manager', managed, ...(hasHaFailback(guest, cluster) ? {} : { noFailback: true }) };
 }
 

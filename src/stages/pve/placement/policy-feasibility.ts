@@ -38,7 +38,7 @@ export function canEvacuateWithPolicy(policy: GuestPolicy, guest: GuestFacts, cl
 }
 
 function hasMigrationTarget(guest: GuestFacts, cluster: ClusterState, method: EvacuationMethod, config: FeasibilityConfig) {
-  const options = getMigrationOptions(guest, cluster, config, { method, olderTargets: 'allow' });
+  const options = getMigrationOptions(guest, cluster, config, { method });
   return cluster.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, cluster, options).length === 0);
 }
 

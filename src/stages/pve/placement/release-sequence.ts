@@ -121,7 +121,7 @@ function chooseNextTurn(candidates: readonly string[], cluster: ClusterState, co
 
 function planTurn(node: string, cluster: ClusterState, config: Config): PlannedTurn {
   const guests = listMigratedGuests(node, cluster, config);
-  const { unplaceable } = placeGuests(guests, cluster, config, { olderTargets: 'allow' });
+  const { unplaceable } = placeGuests(guests, cluster, config);
   const blocking = listRunningGuests(node, cluster).filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'block');
   const placeable = guests.filter((guest) => !unplaceable.some((entry) => entry.guest === guest));
   const haRisk = describeHaReleaseRisk(node, placeable, cluster, config);

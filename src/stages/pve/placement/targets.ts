@@ -20,11 +20,12 @@ import { findGuestsWithoutDiskSpace, findDiskCapacityObstacles, type DiskCopyCan
 import type { DiskMigrationLimits } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, type GuestPolicyConfig } from '../../../model/guests/evacuation-method.ts';
 import { listNodesWithout, type NodesConfig } from '../../../config/node-settings.ts';
+import { isOneWayTarget, type ManualNodeSetting } from '../../../model/guests/version-obstacles.ts';
 
 export { hasLocalDisks } from '../../../model/guests/disks.ts';
 export { findMigrationObstacles } from '../../../model/guests/migration-obstacles.ts';
 
-export interface PlacementConfig extends GuestPolicyConfig, NodesConfig {
+export interface PlacementConfig extends GuestPolicyConfig, NodesConfig, ManualNodeSetting {
   readonly limits: { readonly memory_reserve_percent: number } & DiskMigrationLimits;
   readonly return_guests?: boolean;
 }
@@ -114,8 +115,10 @@ export function chooseMigrationTarget(
   const together = placeGuests([guest, ...(options.alsoLeaving ?? [])], cluster, config, options);
   const chosen = together.placed.find((entry) => entry.vmid === guest.vmid)?.node;
   const usable = candidates.flatMap(({ node, obstacles }) => (obstacles.length === 0 ? [node] : []));
-  // A guest cannot come back from a newer release unless its own node is upgraded, so nodes of its own release are preferred.
-  const returnable = config.return_guests === true ? usable.filter((node) => !isOnNewerRelease(node, guest.node, cluster)) : [];
+  // A guest cannot come back from a newer release, or with a new uid, unless its own node is upgraded. So other nodes are preferred.
+  const isReturnable = (node: string): boolean =>
+    !isOnNewerRelease(node, guest.node, cluster) && !isOneWayTarget(node, guest.node, cluster, config);
+  const returnable = config.return_guests === true ? usable.filter(isReturnable) : [];
   const preferred = returnable.length > 0 ? returnable : usable;
   return { node: preferred.find((node) => node === chosen) ?? preferred[0] ?? first.node };
 }

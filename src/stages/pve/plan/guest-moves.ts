@@ -85,7 +85,7 @@ export function addGuestMovesToPlans(
   const getSortKey = (nodePlan: NodePlan, index: number) => {
     const turn = turns.get(nodePlan.node);
     if (nodePlan.node === cluster.ownNode) return nodePlans.length * 2;
-    return config.return_guests ? index : turn === undefined ? -1 : turn.index;
+    return config.return_guests || problem.isOrderFixed === true ? index : turn === undefined ? -1 : turn.index;
   };
   const ordered = nodePlans
     .map((nodePlan, index) => ({ nodePlan, index, at: getSortKey(nodePlan, index) }))

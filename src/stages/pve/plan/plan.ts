@@ -51,6 +51,8 @@ import { getNodeSettingKey } from '../../../config/node-settings.ts';
 import { findPinnedGuestsSkipReason } from './pinned-guests.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
+import { orderNodesByVersions, type VersionOrder } from './version-order.ts';
+import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -59,6 +61,26 @@ import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
  */
 export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
   if (config.manualNode !== undefined) return buildDrainPlan(config.manualNode, cluster, config);
+  const { nodePlans, cluster: planned, skipped } = planTurns(cluster, config, only);
+  const ordered = addGuestMovesToPlans(planForArrivingHaGuests(nodePlans, cluster, config), planned, config);
+  return {
+    takenAtMs: cluster.takenAtMs,
+    ...ordered,
+    nodePlans: addCanarySteps(ordered.nodePlans, cluster, config),
+    skippedMachines: config.rollback === undefined ? skipped : skipped.filter(({ subject }) => only.includes(subject)),
+  };
+}
+
+/** Returns the cluster by which a run's turns must be judged before it begins, so that each one sees the upgrades of the earlier ones. */
+export function withPlannedTurns(cluster: ClusterState, config: Config, only: readonly string[]): ClusterState {
+  return config.manualNode === undefined && hasMixedNodeVersions(cluster) ? planTurns(cluster, config, only).cluster : cluster;
+}
+
+function planTurns(
+  cluster: ClusterState,
+  config: Config,
+  only: readonly string[],
+): VersionOrder & { readonly skipped: readonly SkippedMachine[] } {
   const inRun = cluster.nodes.filter((node) => findNodeSkipReason(node, config, only) === undefined);
   const results = new Map(inRun.map(({ name }) => [name, buildNodePlan(name, cluster, config)]));
   const listNodePlans = () => [...results.values()].flatMap((result) => (result.kind === 'planned' ? [result.nodePlan] : []));
@@ -71,14 +93,8 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
     const reason = result?.kind === 'left' ? result.reason : findNodeSkipReason(node, config, only);
     return reason === undefined ? [] : [{ subject: node.name, ...reason }];
   });
-  const sorted = putCanaryNodesFirst(sortNodePlans(nodePlans, cluster.ownNode), cluster, config);
-  const ordered = addGuestMovesToPlans(planForArrivingHaGuests(sorted, cluster, config), cluster, config);
-  return {
-    takenAtMs: cluster.takenAtMs,
-    ...ordered,
-    nodePlans: addCanarySteps(ordered.nodePlans, cluster, config),
-    skippedMachines: config.rollback === undefined ? skipped : skipped.filter(({ subject }) => only.includes(subject)),
-  };
+  const preferred = putCanaryNodesFirst(sortNodePlans(nodePlans, cluster.ownNode), cluster, config);
+  return { ...orderNodesByVersions(preferred, cluster, config), skipped };
 }
 
 /**

@@ -17,6 +17,7 @@ import { solvePlacement } from '../placement/solver/solve.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
+import { orderNodesByVersions } from './version-order.ts';
 
 export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
@@ -108,11 +109,12 @@ function explainWhyGuestStays(
     const why = `its policy is ${getGuestPolicy(guest, config)}${cannotMove === undefined ? '' : `, and it cannot move: ${cannotMove}`}`;
     return [{ subject: title, why, remedy: suggestMigrationPolicy(guest, cluster, config) }];
   }
-  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+  const options = getMigrationOptions(guest, cluster, config);
+  const planned = orderNodesByVersions(plan.nodePlans, cluster, config).cluster;
   return cluster.nodes
     .filter((node) => node.name !== guest.node)
     .flatMap((node): readonly SkippedNodeOrGuestExplanation[] => {
-      const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
+      const targetObstacles = findMigrationObstacles(guest, node.name, planned, options);
       return targetObstacles.length === 0
         ? []
         : [{ subject: title, why: `cannot move to ${node.name}: ${targetObstacles.join('; ')}`, remedy: '' }];

@@ -20,6 +20,7 @@ import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isUptimeWithin } from '../../../model/time/age.ts';
 import { listInheritedGuests } from '../../../model/run/rollback.ts';
 import { warnAboutHaRestarts } from './ha-restarts.ts';
+import { describeStayOnNewerVersion } from '../../../model/guests/version-obstacles.ts';
 
 const pollIntervalMs = 5000;
 const readRetryTimeoutMs = 15_000;
@@ -65,7 +66,7 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
     const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
       displacedGuests: listMisplacedOrStoppedGuests(context.state(), guests, stopped, context.runtime.config.return_guests).map((guest) =>
-        explainStayOnNewerRelease(guest, cluster),
+        explainStayOnNewerRelease(guest, guests, cluster),
       ),
       oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
@@ -82,8 +83,15 @@ async function observeGuests(context: RunContext): Promise<PostRunGuestCheck & {
   }
 }
 
-function explainStayOnNewerRelease(guest: GuestInUnexpectedState, cluster: ClusterState): GuestInUnexpectedState {
-  const why = guest.on === undefined || guest.stopped === true ? undefined : describeStayOnNewerRelease(guest.on, guest.planned, cluster);
+function explainStayOnNewerRelease(
+  guest: GuestInUnexpectedState,
+  guests: readonly GuestFacts[],
+  cluster: ClusterState,
+): GuestInUnexpectedState {
+  if (guest.on === undefined || guest.stopped === true) return guest;
+  const [facts, home] = [guests.find(({ vmid }) => vmid === guest.vmid), cluster.nodes.find(({ name }) => name === guest.planned)];
+  const why =
+    describeStayOnNewerRelease(guest.on, guest.planned, cluster) ?? (facts && home && describeStayOnNewerVersion(facts, home, cluster));
   return why === undefined ? guest : { ...guest, onNewerRelease: true, why };
 }
 

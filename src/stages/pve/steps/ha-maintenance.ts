@@ -20,7 +20,11 @@ import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { moveNameServerBeforeHaMaintenance, moveStorageServersBeforeHaMaintenance } from '../migration/ha-servers.ts';
+import {
+  moveGuestsToSuitableVersions,
+  moveNameServerBeforeHaMaintenance,
+  moveStorageServersBeforeHaMaintenance,
+} from '../migration/ha-servers.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease, mayFailbackCrossReleases } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
@@ -72,6 +76,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     assertHaTargetsOnSuitableRelease(node, context);
     await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
     await moveStorageServersBeforeHaMaintenance(step, context);
+    await moveGuestsToSuitableVersions(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     // A query may have been slow because another node has gone down.

@@ -110,9 +110,7 @@ function describeFailedPlan(
 /** Lists the reasons, other than memory, why a guest cannot run on the target node that the HA manager would pick. */
 function listHaTargetObstacles(title: string | undefined, sentTo: string, { cluster, config }: PreflightContext): readonly string[] {
   const guest = cluster.guests.known ? cluster.guests.value.find((candidate) => formatGuestTitle(candidate) === title) : undefined;
-  return guest === undefined
-    ? []
-    : findMigrationObstacles(guest, sentTo, cluster, getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' }));
+  return guest === undefined ? [] : findMigrationObstacles(guest, sentTo, cluster, getMigrationOptions(guest, cluster, config));
 }
 
 function describeMemoryShortage(

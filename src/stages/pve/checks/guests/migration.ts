@@ -11,11 +11,13 @@ import { checkHaTargetReleases, checkReturnFromNewerRelease } from './mixed-rele
 import { keepsGuestsInPlace } from './held-reboots.ts';
 import { describeUnmovableGuests } from './unmovable/findings.ts';
 import { checkHaDiskCopies } from './ha-disk-copies.ts';
+import { checkDowngradeBelowUids, checkReturnFromNewerVersion } from './mixed-versions.ts';
 
 /** Checks that nothing ties a guest to its node and that at least one other node can run it. */
 export const checkGuestsCanMigrate: PreflightCheck = (context) => {
   const { membership } = context.cluster;
-  if (membership.kind === 'lone' || membership.noContactReason !== undefined) return [];
+  const downgrades = context.checkedNodes.flatMap(({ name }) => checkDowngradeBelowUids(name, context));
+  if (membership.kind === 'lone' || membership.noContactReason !== undefined) return downgrades;
   // A node whose release is unknown has no valid target at all. Another check reports that once, instead of once per guest.
   const nodes = context.checkedNodes
     .filter((node) => getPveRelease(node).known && !keepsGuestsInPlace(node.name, context))
@@ -32,31 +34,14 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
         checkReturnFromNewerRelease(placeable, name, context),
         checkForbiddenHaTargets(placeable, name, context),
         checkHaDiskCopies(placeable, name, context),
-        checkOlderQemuTargets(placeable, name, context),
+        checkReturnFromNewerVersion(placeable, name, context),
         checkOptionalDevices(placeable, name, context),
         checkFilesNeededAtStart(placeable, name, context),
       ].flat();
     }),
+    ...downgrades,
   ];
 };
-
-/** Reports VMs that can only migrate to nodes with an older QEMU, which may reject a VM that was started with a newer version. */
-function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): PreflightCheckFindings {
-  const risky = guests.filter((guest) => {
-    const others = cluster.nodes.filter((other) => other.name !== node).map((other) => other.name);
-    const options = getMigrationOptions(guest, cluster, config);
-    if (others.some((target) => findMigrationObstacles(guest, target, cluster, options).length === 0)) return false;
-    return others.some((target) => findMigrationObstacles(guest, target, cluster, { ...options, olderTargets: 'allow' }).length === 0);
-  });
-  if (risky.length === 0) return [];
-  return {
-    severity: 'warning',
-    subject: node,
-    headline: `${pluralize(risky.length, 'VM')} on ${node} can only migrate to nodes with an older QEMU, which may fail`,
-    evidence: formatList(risky.map(formatGuestTitle)),
-    advice: `patch the other nodes first, unless the VMs were started before QEMU was upgraded on ${node}`,
-  };
-}
 
 /**
  * Reports containers with an optional device that another node lacks. On that node, the container would start without the device and report
@@ -65,7 +50,7 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
 function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { cluster, config }: PreflightContext): PreflightCheckFindings {
   const affected = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingOptionalPaths(guest, target, cluster).length > 0)) return [];
-    const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+    const options = getMigrationOptions(guest, cluster, config);
     const targets = cluster.nodes.filter((target) => findMigrationObstacles(guest, target.name, cluster, options).length === 0);
     const missing = targets.flatMap((target) => findMissingOptionalPaths(guest, target, cluster));
     return missing.length === 0 ? [] : [{ guest, missing }];
@@ -94,7 +79,7 @@ function checkFilesNeededAtStart(
 ): readonly FindingWithoutCheckName[] {
   const stuck = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findMissingPathsNeededToStartGuest(guest, target, cluster).length > 0)) return [];
-    const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+    const options = getMigrationOptions(guest, cluster, config);
     const targets = cluster.nodes.filter((target) => findMigrationObstacles(guest, target.name, cluster, options).length === 0);
     const missing = targets.flatMap((target) =>
       findMissingPathsNeededToStartGuest(guest, target, cluster).map((why) => `${target.name}: ${why}`),

@@ -1,8 +1,9 @@
 /** Warns if HA maintenance will take all name servers out of service together. */
-import { listNameServersAtRiskInHaMaintenance, listTargetsBeforeHaMaintenance } from '../../../../gates/name-servers.ts';
+import { listNameServersAtRiskInHaMaintenance } from '../../../../gates/name-servers.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
+import { listTargetsBeforeHaMaintenance } from '../../../../model/guests/ha-rules.ts';
 
 export function checkNameServersInHaMaintenance(context: PreflightContext): readonly FindingWithoutCheckName[] {
   const { cluster, config } = context;

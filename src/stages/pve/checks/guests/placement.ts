@@ -36,9 +36,7 @@ export function listGuestsToMigrate(node: string, { cluster, config, predictDrai
 function computePlacement(node: string, context: PreflightContext): GuestPlacementResult {
   const { cluster, config } = context;
   const guests = listGuestsToMigrate(node, context);
-  // Nodes with an older QEMU are allowed as targets, because a real drain also tries them. If such a migration fails, the guest keeps
-  // running on its current node.
-  return placeGuests(guests, cluster, config, { olderTargets: 'allow' });
+  return placeGuests(guests, cluster, config);
 }
 
 function canBePlaced(guest: GuestFacts): boolean {

@@ -54,7 +54,7 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustivePlacem
     const waiting = turns.filter((node) => placement.patched[node] !== true);
     if (waiting.length === 0 && (!problem.returns || placement.nodeByGuest.join(',') === home))
       return { kind: 'found', turns: reconstructTurns(state), movedBytes };
-    for (const node of waiting) {
+    for (const node of problem.isOrderFixed === true ? waiting.slice(0, 1) : waiting) {
       if ((node === last && waiting.length > 1) || placement.nodeByGuest.includes(node)) continue;
       const next = clonePlacementSolverState(placement);
       next.patched[node] = true;

@@ -17,6 +17,7 @@ const maxOrders = 24;
 
 /** Returns candidate orders in which to patch the nodes, most promising first. The node that runs proxroll is always last. */
 export function listCandidateNodeOrders(problem: PlacementProblem): readonly (readonly number[])[] {
+  if (problem.isOrderFixed === true) return [problem.turns];
   const totals = sumMemoryByNode(problem);
   const best = findBestOrder(problem, totals);
   const fixedCount = problem.last !== undefined && best.includes(problem.last) ? 1 : 0;

@@ -40,6 +40,8 @@ export interface PlacementProblem {
   readonly guests: readonly PlacementGuest[];
   /** The indexes of the nodes to drain, in the preferred order. The solver changes the order only if another one is better. */
   readonly turns: readonly number[];
+  /** If true, the order of `turns` must be kept, because the guests' allowed targets depend on it. */
+  readonly isOrderFixed?: boolean;
   /** The index of the node that runs proxroll, which is drained last. */
   readonly last?: number;
   /** If true, guests move back as soon as their node returns. Otherwise they stay on their new node. */

@@ -157,7 +157,7 @@ function listOwnObstacles(guest: GuestFacts, { cluster, config }: PreflightConte
 function describeObstacles(guest: GuestFacts, context: PreflightContext): string {
   const { cluster, config } = context;
   const own = listOwnObstacles(guest, context);
-  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+  const options = getMigrationOptions(guest, cluster, config);
   const nodesByObstacles = new Map<string, readonly string[]>();
   for (const { name } of cluster.nodes.filter((node) => node.name !== guest.node)) {
     const obstacles = findMigrationObstacles(guest, name, cluster, options).filter((why) => !own.includes(why));

@@ -122,7 +122,7 @@ function canAllBePlaced(needed: readonly GuestChanges[], start: Omit<MigrationFa
       ({ cluster, config } = changed);
       if (!leaving.includes(guest)) leaving.push(changed.guest);
     }
-    return placeGuests(leaving, cluster, config, { olderTargets: 'allow' }).placed.length === leaving.length;
+    return placeGuests(leaving, cluster, config).placed.length === leaving.length;
   });
 }
 

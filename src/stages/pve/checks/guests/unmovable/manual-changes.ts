@@ -2,9 +2,9 @@
  * Lists what an administrator could change so that a guest can migrate. Each change can be applied to a copy of the facts, so that it is
  * tested before it is suggested. A listed change is only a candidate: it may turn out to be needless or not enough.
  */
-import { listNodesWithout, locateNodeSetting, withNodeSettings } from '../../../../../config/node-settings.ts';
+import { isNodeExcluded, listNodesWithout, locateNodeSetting, withNodeSettings } from '../../../../../config/node-settings.ts';
 import type { Config } from '../../../../../config/schema.ts';
-import type { ClusterState } from '../../../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../../../model/cluster/node.ts';
 import { findThinPoolObstacle } from '../../../../../model/guests/disk-capacity.ts';
 import { indexStoragesByNode, isOnSharedStorage, listLocalDisks, listUnreplicatedDisks } from '../../../../../model/guests/disks.ts';
@@ -18,6 +18,8 @@ import {
 import { isOnNewerRelease } from '../../../../../model/guests/release-obstacles.ts';
 import { knownValue, mapQueryResult, valueOrDefault } from '../../../../../model/query-result.ts';
 import { formatList } from '../../../../../model/text/format.ts';
+import { withPendingPackages } from '../../../../../model/cluster/node-versions.ts';
+import { findVersionObstacles } from '../../../../../model/guests/version-obstacles.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
@@ -56,6 +58,7 @@ export function listManualChanges(facts: MigrationFacts): readonly ManualChange[
     relaxHaRules,
     allowTargets,
     upgradeTargets,
+    patchTargetFirst,
   ];
   return config.known ? finders.flatMap((find) => find(facts, config.value)) : [];
 }
@@ -306,4 +309,30 @@ function upgradeTargets({ guest, cluster }: MigrationFacts): readonly ManualChan
       : node;
   const apply = editCluster(({ nodes }) => ({ nodes: nodes.map(upgrade) }));
   return [{ action: 'upgrade another node to the same release first', cost: 'large', apply }];
+}
+
+/** The run cannot patch a target first if that node runs proxroll or is not selected, or if this is a drain or a rollback. */
+function patchTargetFirst(facts: MigrationFacts): readonly ManualChange[] {
+  const { guest, cluster, config } = facts;
+  const { host } = getNodeOrThrow(cluster, guest.node);
+  const isRefusedBy = (name: string, state: ClusterState): boolean => findVersionObstacles(guest, name, state).length > 0;
+  const refusing = listOtherNodes(facts).filter(({ name }) => !isOnNewerRelease(guest.node, name, cluster) && isRefusedBy(name, cluster));
+  if (!host.answered || refusing.length === 0) return [];
+  const replaceNodes = (changed: readonly NodeFacts[]): ManualChange['apply'] =>
+    editCluster(({ nodes }) => ({ nodes: nodes.map((node) => changed.find(({ name }) => name === node.name) ?? node) }));
+  const isRunUnfinished = cluster.lock.known && cluster.lock.value !== 'free';
+  // During a rollback, a run would spread the bad update.
+  const patchable = config.rollback === undefined ? refusing.filter(({ name }) => !isNodeExcluded(config, name)) : [];
+  const runs = patchable.flatMap((node): readonly ManualChange[] => {
+    const apply = replaceNodes([withPendingPackages(node)]);
+    const commands = [...(isRunUnfinished ? ['proxroll cancel'] : []), `proxroll run --node ${node.name}`];
+    return isRefusedBy(node.name, apply(facts).cluster)
+      ? []
+      : [{ action: `patch ${node.name} on its own first`, commands, cost: 'small', apply }];
+  });
+  const { versions } = host.facts;
+  const matchSource = (node: NodeFacts): NodeFacts =>
+    node.host.answered ? { ...node, host: { ...node.host, facts: { ...node.host.facts, versions } } } : node;
+  const action = `give another node the same pve-manager and QEMU as ${guest.node}`;
+  return [...runs, { action, cost: 'large', apply: replaceNodes(refusing.map(matchSource)) }];
 }

@@ -1,0 +1,69 @@
+/** The versions of a node that decide which guests it can take, now and after its turn in a run. */
+import type { PackageSet } from '../packages/package-set.ts';
+import { compareVersions, getMajorVersion, getUpstreamVersion } from '../packages/version.ts';
+import { mapQueryResult } from '../query-result.ts';
+import type { ClusterState } from './cluster-state.ts';
+import type { NodeFacts } from './node.ts';
+
+/** An earlier pve-manager drops a guest's `uid` when it writes the configuration (`MIN_PVE_MANAGER_VERSION` in PVE::GuestIdentity). */
+export const firstVersionWithUids = '9.2.33';
+
+type VersionedPackage = 'pve-manager' | 'pve-qemu-kvm';
+
+export function getInstalledVersion({ host }: NodeFacts, name: VersionedPackage): string | undefined {
+  return host.answered && host.facts.versions.known ? host.facts.versions.value[name] : undefined;
+}
+
+export function supportsUids(node: NodeFacts): boolean {
+  const version = getInstalledVersion(node, 'pve-manager');
+  return version !== undefined && compareVersions(version, firstVersionWithUids) >= 0;
+}
+
+/** Returns whether the node is known to be on an early Proxmox VE 9. Older releases are left to the stricter rule for major releases. */
+export function lacksUidSupport(node: NodeFacts): boolean {
+  return getMajorVersion(getInstalledVersion(node, 'pve-manager') ?? '') === 9 && !supportsUids(node);
+}
+
+/** Returns the newest machine version that the node's QEMU has, such as `10.1` for QEMU 10.1.2. */
+export function getNewestMachineVersion(node: NodeFacts): string | undefined {
+  return /\d+\.\d+/.exec(getUpstreamVersion(getInstalledVersion(node, 'pve-qemu-kvm') ?? ''))?.[0];
+}
+
+/** Returns `10.1` for `pc-q35-10.1+pve0`, and `undefined` for a machine type without a version, such as `q35`. */
+export function parseMachineVersion(machine: string | undefined): string | undefined {
+  return /-(\d+\.\d+)(\+pve\d+)?(\.pxe)?$/.exec(machine ?? '')?.[1];
+}
+
+/** Returns whether the nodes differ in their QEMU or in their support for uids. */
+export function hasMixedNodeVersions({ nodes }: Pick<ClusterState, 'nodes'>): boolean {
+  const [first, ...others] = nodes.filter(({ host }) => host.answered);
+  const differs = (node: NodeFacts, name: VersionedPackage, derive: (node: NodeFacts) => unknown): boolean =>
+    // This runs for every HA guest, so equal versions are not parsed.
+    first !== undefined && getInstalledVersion(node, name) !== getInstalledVersion(first, name) && derive(node) !== derive(first);
+  return others.some((node) => differs(node, 'pve-qemu-kvm', getNewestMachineVersion) || differs(node, 'pve-manager', supportsUids));
+}
+
+export function withInstalledPackages(node: NodeFacts, { changes }: Pick<PackageSet, 'changes'>): NodeFacts {
+  if (!node.host.answered) return node;
+  const versions = mapQueryResult(node.host.facts.versions, (before) => ({
+    ...before,
+    ...Object.fromEntries(changes.flatMap(({ name, to }) => (Object.hasOwn(before, name) ? [[name, to]] : []))),
+  }));
+  return { ...node, host: { answered: true, facts: { ...node.host.facts, versions } } };
+}
+
+/** Returns the node with the versions that its pending packages bring. During a package rollback, those are older ones. */
+export function withPendingPackages(node: NodeFacts): NodeFacts {
+  return node.host.answered && node.host.facts.pending.known ? withInstalledPackages(node, node.host.facts.pending.value) : node;
+}
+
+export function isDowngradePending({ host }: NodeFacts): boolean {
+  return host.answered && host.facts.pending.known && host.facts.pending.value.isDowngrade === true;
+}
+
+/** Returns `node` with the versions that it will have when the turn of the node `turn` begins. */
+export function predictNodeAtTurn(node: NodeFacts, turn: string, { plannedTurns = [] }: Pick<ClusterState, 'plannedTurns'>): NodeFacts {
+  const position = plannedTurns.findIndex((planned) => planned.node === turn);
+  const earlier = plannedTurns.find((planned, index) => planned.node === node.name && index < position);
+  return earlier === undefined ? node : withInstalledPackages(node, earlier.set);
+}

@@ -1,0 +1,99 @@
+/**
+ * Keeps guests off nodes whose versions cannot take them. A VM needs a QEMU that has its machine version, and a guest with a `uid` needs a
+ * pve-manager that keeps it. Proxmox VE refuses both migrations, but its HA manager considers neither when it picks a node.
+ */
+import { getNodeOrThrow, type ClusterState } from '../cluster/cluster-state.ts';
+import {
+  firstVersionWithUids,
+  getInstalledVersion,
+  getNewestMachineVersion,
+  lacksUidSupport,
+  parseMachineVersion,
+  predictNodeAtTurn,
+  supportsUids,
+  withPendingPackages,
+} from '../cluster/node-versions.ts';
+import type { NodeFacts } from '../cluster/node.ts';
+import { compareVersions } from '../packages/version.ts';
+import type { QueryResult } from '../query-result.ts';
+import { getGuestUid, type GuestFacts } from './guest.ts';
+
+export interface VersionRequirements {
+  readonly hasUid: boolean;
+  /** The machine type in the VM's configuration. */
+  readonly machine: string | undefined;
+  /** The machine type that a live migration must keep. It is missing if the guest restarts on its target, or if every node has it. */
+  readonly runningMachine: QueryResult<string> | undefined;
+}
+
+/** @param isLive Whether the guest keeps running while it migrates. */
+export function getVersionRequirements(guest: GuestFacts, cluster: ClusterState, isLive = guest.kind === 'qemu'): VersionRequirements {
+  return {
+    hasUid: getGuestUid(guest) !== undefined,
+    machine: guest.config.known ? guest.config.value.machine : undefined,
+    runningMachine: isLive ? cluster.runningMachines?.[guest.vmid]?.machine : undefined,
+  };
+}
+
+export function findUnmetVersionRequirements(requirements: VersionRequirements, source: NodeFacts, target: NodeFacts): readonly string[] {
+  const machineObstacle = findMachineObstacle(requirements, source, target);
+  // The source makes this check, so a node that has been rolled back sends such a guest anywhere.
+  const dropsUid = requirements.hasUid && supportsUids(source) && lacksUidSupport(target);
+  const manager = getInstalledVersion(target, 'pve-manager');
+  return [
+    ...(machineObstacle === undefined ? [] : [machineObstacle]),
+    ...(dropsUid ? [`it has a uid, which needs pve-manager ${firstVersionWithUids}, but that node only has ${manager}`] : []),
+  ];
+}
+
+function findMachineObstacle({ machine, runningMachine }: VersionRequirements, source: NodeFacts, target: NodeFacts): string | undefined {
+  const newest = getNewestMachineVersion(target);
+  const isTooNew = (version: string | undefined): boolean =>
+    version !== undefined && newest !== undefined && compareVersions(newest, version) < 0;
+  const lack = `that node only has QEMU ${getInstalledVersion(target, 'pve-qemu-kvm')}`;
+  const pinned = parseMachineVersion(machine);
+  if (isTooNew(pinned)) return `its machine version is ${machine}, but ${lack}`;
+  if (runningMachine === undefined) return undefined;
+  if (runningMachine.known)
+    return isTooNew(parseMachineVersion(runningMachine.value)) ? `it was started as ${runningMachine.value}, but ${lack}` : undefined;
+  return isTooNew(getNewestMachineVersion(source)) ? `its machine version is unknown (${runningMachine.why}), and ${lack}` : undefined;
+}
+
+/** Explains why `target` cannot take the guest with the versions that it has when the guest's node is drained. */
+export function findVersionObstacles(guest: GuestFacts, target: string, cluster: ClusterState, isLive?: boolean): readonly string[] {
+  return findUnmetVersionRequirements(
+    getVersionRequirements(guest, cluster, isLive),
+    getNodeOrThrow(cluster, guest.node),
+    predictNodeAtTurn(getNodeOrThrow(cluster, target), guest.node, cluster),
+  );
+}
+
+export interface ManualNodeSetting {
+  /** The node that `proxroll drain` empties. It gets no packages. */
+  readonly manualNode?: string | undefined;
+}
+
+export function predictNodeAfterOwnTurn(name: string, cluster: ClusterState, { manualNode }: ManualNodeSetting): NodeFacts {
+  const node = getNodeOrThrow(cluster, name);
+  return name === manualNode ? node : withPendingPackages(node);
+}
+
+export function isDowngradedBelowUids(name: string, cluster: ClusterState, config: ManualNodeSetting): boolean {
+  return supportsUids(getNodeOrThrow(cluster, name)) && lacksUidSupport(predictNodeAfterOwnTurn(name, cluster, config));
+}
+
+/** Returns whether `target` gives the guests of `home` a uid, with which they cannot return after the turn of `home`. */
+export function isOneWayTarget(target: string, home: string, cluster: ClusterState, config: ManualNodeSetting): boolean {
+  return (
+    supportsUids(predictNodeAtTurn(getNodeOrThrow(cluster, target), home, cluster)) &&
+    lacksUidSupport(predictNodeAfterOwnTurn(home, cluster, config))
+  );
+}
+
+/** Explains why a running guest cannot return to `home`. A machine version that could not be read is no such reason, because it may pass. */
+export function describeStayOnNewerVersion(guest: GuestFacts, home: NodeFacts, cluster: ClusterState): string | undefined {
+  const requirements = getVersionRequirements(guest, cluster);
+  const certain = requirements.runningMachine?.known === false ? { ...requirements, runningMachine: undefined } : requirements;
+  const obstacles = findUnmetVersionRequirements(certain, getNodeOrThrow(cluster, guest.node), home);
+  return obstacles.length === 0 ? undefined : `it cannot migrate back to ${home.name}: ${obstacles.join('; ')}`;
+}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { getNodeOrThrow, type ClusterState } from '../../../src/model/cluster/cluster-state.ts';
+import { describeStayOnNewerVersion, findVersionObstacles } from '../../../src/model/guests/version-obstacles.ts';
+import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../../src/model/query-result.ts';
+import { clusterState, guest, node } from '../../builders.ts';
+
+const withVersions = (name: string, manager: string, qemu: string) =>
+  node(name, { facts: { versions: knownValue({ 'pve-manager': manager, 'pve-qemu-kvm': qemu }) } });
+
+function buildCluster(manager: string, qemu: string, machine?: QueryResult<string>): ClusterState {
+  const cluster = clusterState({ nodes: [withVersions('pve1', '9.3.1', '11.1.3-1'), withVersions('pve2', manager, qemu)] });
+  return machine === undefined ? cluster : { ...cluster, runningMachines: { 101: { machine, process: undefined } } };
+}
+
+const withUid = guest(101, { configFacts: { uid: 'aaaabbbbccccddddeeee' } });
+
+test('a guest with a uid needs pve-manager 9.2.33', () => {
+  assert.deepEqual(findVersionObstacles(withUid, 'pve2', buildCluster('9.2.32', '11.1.3-1')), [
+    'it has a uid, which needs pve-manager 9.2.33, but that node only has 9.2.32',
+  ]);
+  assert.deepEqual(findVersionObstacles(withUid, 'pve2', buildCluster('9.2.33', '11.1.3-1')), []);
+  assert.deepEqual(findVersionObstacles(guest(101), 'pve2', buildCluster('9.2.32', '11.1.3-1')), []);
+});
+
+test('a running VM needs the machine version with which it was started, unless it restarts', () => {
+  const machine = knownValue('pc-q35-10.2+pve0');
+  assert.deepEqual(findVersionObstacles(guest(101), 'pve2', buildCluster('9.3.1', '10.1.2-4', machine)), [
+    'it was started as pc-q35-10.2+pve0, but that node only has QEMU 10.1.2-4',
+  ]);
+  assert.deepEqual(findVersionObstacles(guest(101), 'pve2', buildCluster('9.3.1', '10.2.0-1', machine)), []);
+  assert.deepEqual(findVersionObstacles(guest(101), 'pve2', buildCluster('9.3.1', '10.1.2-4', machine), false), []);
+});
+
+test('a machine version that could not be read keeps a VM off an older QEMU, but not for good', () => {
+  const cluster = buildCluster('9.3.1', '10.1.2-4', unknownValue('timeout'));
+  assert.deepEqual(findVersionObstacles(guest(101), 'pve2', cluster), [
+    'its machine version is unknown (timeout), and that node only has QEMU 10.1.2-4',
+  ]);
+  assert.equal(describeStayOnNewerVersion(guest(101), getNodeOrThrow(cluster, 'pve2'), cluster), undefined);
+});
+
+test('a target counts as upgraded only if its turn comes first', () => {
+  const target = { node: 'pve2', set: { ...emptyPackageSet, changes: [{ name: 'pve-manager', to: '9.3.1', origin: 'Proxmox' }] } };
+  const source = { node: 'pve1', set: emptyPackageSet };
+  const cluster = buildCluster('9.2.11', '11.1.3-1');
+  assert.equal(findVersionObstacles(withUid, 'pve2', { ...cluster, plannedTurns: [target, source] }).length, 0);
+  assert.equal(findVersionObstacles(withUid, 'pve2', { ...cluster, plannedTurns: [source, target] }).length, 1);
+});
