@@ -90,9 +90,9 @@ function alterHttpRequests(alter: (request: HttpRequest) => HttpRequest): (real:
   return (real) => ({ ...real, http: { send: (request) => real.http.send(alter(request)) } });
 }
 
-/** Every node appears to run Proxmox VE 9, as if one node's version were taken for that of the whole cluster. */
-function hideOlderRelease(real: Ports): Ports {
-  const disguise = (result: CommandResult) => ({ ...result, stdout: result.stdout.replaceAll('8.4.9', '9.0.10') });
+/** Falsifies what commands print, as if proxroll had misread it. */
+function replaceInOutput(real: Ports, text: string, replacement: string): Ports {
+  const disguise = (result: CommandResult) => ({ ...result, stdout: result.stdout.replaceAll(text, replacement) });
   const run: Shell['run'] = async (host, command) => disguise(await real.shell.run(host, command));
   const runAll: Shell['runAll'] = async (host, commands) => (await real.shell.runAll(host, commands)).map(disguise);
   return { ...real, shell: { ...real.shell, run, runAll } };
@@ -110,7 +110,20 @@ export const plantedBugs: readonly PlantedBug[] = [
     invariant: 33,
     bug: 'a node on an older release is taken for a suitable migration target',
     scenario: `${threeNodeScenario}own-node: pve1\nonly: [pve2]\nnodes: { pve3: { pve: 8, memory: 256GiB } }`,
-    ports: hideOlderRelease,
+    ports: (real) => replaceInOutput(real, '8.4.9', '9.0.10'),
+  },
+  {
+    invariant: 74,
+    bug: 'a VM is taken to run the machine version of the older QEMU',
+    scenario: `${threeNodeScenario}nodes: { pve3: { installed: { pve-qemu-kvm: 10.1.2-4 }, pending: [] } }`,
+    ports: (real) => replaceInOutput(real, 'pc-i440fx-10.1', 'pc-i440fx-10.0'),
+  },
+  {
+    invariant: 74,
+    bug: 'the uid of an HA guest is overlooked, so the HA manager picks a node before 9.3',
+    scenario: `${threeNodeScenario}nodes: { pve3: { installed: { pve-manager: 9.3.1 }, pending: [] } }
+guests: { 103: { ha: { state: started }, config: { uid: aaaabbbbccccddddeeee } } }`,
+    ports: (real) => replaceInOutput(real, 'uid=', 'xid='),
   },
   {
     invariant: 32,

@@ -50,6 +50,7 @@ import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
 import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
+import { checkNoMoveToOlderVersion } from './versions.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -92,6 +93,7 @@ export const invariants: readonly Invariant[] = [
   { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
   { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
+  { number: 74, name: 'no guest is sent to a node whose versions refuse it', findViolation: checkNoMoveToOlderVersion },
   { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },
   { number: 36, name: 'an approved plan names every guest that the run stops', findViolation: checkStoppedGuestsPlanned },
