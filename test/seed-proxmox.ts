@@ -1,5 +1,5 @@
 /** Draws the parts of a seed's world that depend on the release of Proxmox VE. */
-import type { RandomStream } from '../sim/runtime/random.ts';
+import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
 import { packageSets } from '../sim/world/presets.ts';
 import type { GuestSpec, HaRuleSpec, NodeSpec } from '../sim/world/spec.ts';
 import type { SeedWorld } from './seed-world.ts';
@@ -31,4 +31,25 @@ export function offerPve93(drawn: SeedWorld, stream: RandomStream): SeedWorld {
     stream.chance(0.5) ? { ...guest, config: { ...guest.config, uid: vmid.padStart(20, 'u') } } : guest,
   ]);
   return { ...drawn, world: { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests) } };
+}
+
+const releasePattern = /^(pve-manager|pve-qemu-kvm|qemu-server|pve-container|pve-ha-manager|multipath-tools|nvme-cli)$/;
+
+/** In a fifth of the clusters, one node already has the pve-manager and QEMU of the others' updates, and has started most of its guests since. */
+export function drawMixedVersions(seed: number, drawn: SeedWorld): SeedWorld {
+  const { world } = drawn;
+  const stream = new SeededRandom(seed).stream('mixed versions');
+  const candidates = Object.entries(world.nodes).filter(([, { pending = [] }]) => pending.some(({ name }) => name === 'pve-qemu-kvm'));
+  if (candidates.length < 2 || !stream.chance(0.2)) return drawn;
+  const [node, { pending = [], ...spec }] = stream.pick(candidates);
+  const early = pending.filter(({ name }) => releasePattern.test(name));
+  const installed = { ...spec.installed, ...Object.fromEntries(early.map(({ name, to }) => [name, to])) };
+  const givesUids = early.some(({ name, to }) => name === 'pve-manager' && to.startsWith('9.3'));
+  const guests = Object.entries(world.guests ?? {}).map(([vmid, guest]): readonly [string, GuestSpec] => {
+    if (guest.on !== node) return [vmid, guest];
+    if (stream.chance(0.25)) return [vmid, guest.kind === 'qemu' ? { ...guest, runningMachine: 'pc-i440fx-10.0+pve0' } : guest];
+    return [vmid, givesUids ? { ...guest, config: { ...guest.config, uid: vmid.padStart(20, 'u') } } : guest];
+  });
+  const nodes = { ...world.nodes, [node]: { ...spec, installed, pending: pending.filter((one) => !early.includes(one)) } };
+  return { ...drawn, world: { ...world, nodes, guests: Object.fromEntries(guests) } };
 }

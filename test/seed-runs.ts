@@ -23,6 +23,7 @@ import { drawCanaryBackups, drawUpgradedCanaryNode } from './seed-canaries.ts';
 import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
 import { drawHaServiceUpdate } from './seed-ha-updates.ts';
+import { drawMixedVersions } from './seed-proxmox.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -68,7 +69,10 @@ interface GeneratedScenario {
 }
 
 function generateScenario(seed: number): GeneratedScenario {
-  const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed))));
+  const drawn = drawMixedVersions(
+    seed,
+    drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed)))),
+  );
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
   const { world: uniformWorld, hooks } = drawHooks(seed, drawn.world, ownNode);

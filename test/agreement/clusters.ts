@@ -7,6 +7,7 @@ import { drawUpgradedCanaryNode } from '../seed-canaries.ts';
 import { generateSeedWorld } from '../seed-world.ts';
 import { drawShutdownFallback } from '../seed-shutdown-fallback.ts';
 import { drawHaServiceUpdate } from '../seed-ha-updates.ts';
+import { drawMixedVersions } from '../seed-proxmox.ts';
 
 export interface TestCluster {
   readonly name: string;
@@ -19,7 +20,7 @@ export interface TestCluster {
 /** Returns the world and the settings of a seed, without its faults. */
 export function generateRandomCluster(seed: number): TestCluster {
   const drawn = drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed))));
-  const { world, ownNode, config } = drawShutdownFallback(seed, drawn);
+  const { world, ownNode, config } = drawShutdownFallback(seed, drawMixedVersions(seed, drawn));
   return { name: `seed ${seed}`, world, ownNode, config: stringify(config, { lineWidth: 0, aliasDuplicateObjects: false }) };
 }
 
