@@ -2,6 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
 import { listRemainingMachineWork, type UnfinishedMachine } from '../../model/run/event.ts';
+import { getInstalledPackages } from '../journal/machine-changes.ts';
 import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
 import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
@@ -23,13 +24,15 @@ export async function listUnfinishedMachines(context: RunContext): Promise<reado
   return [...finished, ...nodes, ...machines].filter(({ left }) => left.length > 0);
 }
 
-function describeInterruptedNode(node: string, { steps, waves }: RunState): readonly string[] {
+function describeInterruptedNode(node: string, state: RunState): readonly string[] {
+  const { steps, waves } = state;
   const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => {
     const stepState = steps.get(buildNodeStepId(node, kind));
     return stepState && getEffectiveStepStatus(stepState);
   };
   const reboot = getStatus('reboot');
-  if (getStatus('upgrade') === 'in-flight') return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
+  if (getStatus('upgrade') === 'in-flight' || getInstalledPackages(node, state).extent === 'part')
+    return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
   if (reboot === 'in-flight') return ['its reboot was not completed; next: check the node, then: proxroll run'];
   if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
   if (getStatus('upgrade') !== 'done') return [];

@@ -52,8 +52,8 @@ async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest:
   return true;
 }
 
-/** Does the same for a node whose turn ends without another upgrade, for example because an administrator has completed the first. */
-export async function recordUpgradeOfSkippedNode(node: string, context: RunContext): Promise<void> {
+/** Does the same without a new plan: before the upgrade step is replaced, or if an administrator has completed it. */
+export async function recordPartialUpgrade(node: string, context: RunContext): Promise<void> {
   const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
   if (upgrade?.kind !== 'upgrade') return;
   await recordInterruptedUpgrade(node, withAddedPackages(upgrade.set, node, context.state()), emptyPackageSet, context);

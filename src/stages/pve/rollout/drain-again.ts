@@ -15,6 +15,7 @@ import {
 import type { RunContext } from '../../../engine/run-context.ts';
 import { waitForNodeChecksToPass, freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodes } from '../steps/wait-for-checks.ts';
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
+import { recordPartialUpgrade } from './admit-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { getDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
@@ -49,6 +50,8 @@ export async function drainAgainBeforeUpgrade(
     drain === undefined
       ? await planLateHaDrain(upgrade, cluster, before, context)
       : planRepeatedDrain(node, cluster, before, context, getDrainScope([drain]));
+  // The repeated step counts as not begun, and the run may end before it does.
+  if (booted) await recordPartialUpgrade(node, context);
   await executeRepeatedSteps(node, booted ? [...emptied, buildRepeatedUpgradeStep(upgrade, context)] : emptied, context);
 }
 

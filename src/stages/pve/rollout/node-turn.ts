@@ -36,7 +36,7 @@ import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-bu
 import { addRecentKernelErrors, buildTurnBaseline, recordTurnBaselines } from './turn-baselines.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot, recordUpgradeOfSkippedNode } from './admit-turn.ts';
+import { admitNodePlan, admitResumedSteps, admitRebootSteps, deferUnannouncedReboot, recordPartialUpgrade } from './admit-turn.ts';
 import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import { findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
 import { waitForObstaclesToClear, type Obstacle } from '../../../engine/safety/obstacles.ts';
@@ -227,7 +227,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
         evidence: planned.reason.why,
         advice: `${planned.reason.remedy ?? 'fix that'}; then: proxroll resume`,
       });
-    if (getNodeOrThrow(cluster, node).host.answered) await recordUpgradeOfSkippedNode(node, context);
+    if (getNodeOrThrow(cluster, node).host.answered) await recordPartialUpgrade(node, context);
     const isUpToDate = isSkippedAsUpToDate(planned.reason);
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
