@@ -223,7 +223,7 @@
 # (text)
 #lead_node: none
 
-# How many days `lead_node` must run a kernel without a reboot and without getting worse. With a weekly timer,
+# How many days `lead_node` must run a kernel without a crash and without getting worse. With a weekly timer,
 # up to 6 means that the other nodes follow in the next run.
 # (whole number, 1 to 90)
 #lead_days: 5

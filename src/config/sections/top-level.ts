@@ -174,7 +174,7 @@ export const keysSchema = z.strictObject({
     5,
     1,
     90,
-    'How many days `lead_node` must run a kernel without a reboot and without getting worse. With a weekly timer, up to 6 means that the other nodes follow in the next run.',
+    'How many days `lead_node` must run a kernel without a crash and without getting worse. With a weekly timer, up to 6 means that the other nodes follow in the next run.',
   ),
   timer: enumKey(
     ['any-plan', 'approved-plans'],
