@@ -27,6 +27,16 @@ function withoutSuspicion<E extends { readonly isTargetSuspect?: true }>({ isTar
 
 export const plantedReturnBugs: readonly PlantedBug[] = [
   {
+    invariant: 11,
+    bug: 'VMs use the extra moves',
+    scenario: `${oneNodeDue}guests: { 111: { on: pve3 }, 112: { on: pve3 }, 113: { on: pve3 } }`,
+    handlers: returnWith((context) => {
+      const { config } = context.runtime;
+      const limits = { ...config.limits, moves_at_once: 4, moves_per_target: 4 };
+      return { ...context, runtime: { ...context.runtime, config: { ...config, limits } } };
+    }),
+  },
+  {
     invariant: 35,
     bug: 'a return does not read the request to pause',
     scenario: `${oneNodeDue}${containers}do: [{ when: +2s after pve/pve3/return started, person: pauses }]`,
