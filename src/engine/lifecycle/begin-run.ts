@@ -8,7 +8,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { waitUntilRunMayStart } from '../safety/await-admission.ts';
 import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
-import { Journal } from '../journal/journal.ts';
+import type { Journal } from '../journal/journal.ts';
 import { clearLastStartAttemptForRun } from './last-start.ts';
 import { formatLockHolder, acquireClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
 import { deleteOldRuns } from '../journal/stored-runs.ts';
