@@ -115,13 +115,15 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     invariant: 74,
     bug: 'a VM is taken to run the machine version of the older QEMU',
-    scenario: `${threeNodeScenario}nodes: { pve3: { installed: { pve-qemu-kvm: 10.1.2-4 }, pending: [] } }`,
+    scenario: 'world: three-nodes\ndue: [pve2, pve3]\nnodes: { pve3: { installed: { pve-qemu-kvm: 10.1.2-4 }, pending: [] } }',
     ports: (real) => replaceInOutput(real, 'pc-i440fx-10.1', 'pc-i440fx-10.0'),
   },
   {
     invariant: 74,
     bug: 'the uid of an HA guest is overlooked, so the HA manager picks a node before 9.3',
-    scenario: `${threeNodeScenario}nodes: { pve3: { installed: { pve-manager: 9.3.1 }, pending: [] } }
+    scenario: `world: three-nodes
+due: [pve2, pve3]
+nodes: { pve2: { pending: release-9.3 }, pve3: { installed: { pve-manager: 9.3.1 }, pending: [] } }
 guests: { 103: { ha: { state: started }, config: { uid: aaaabbbbccccddddeeee } } }`,
     ports: (real) => replaceInOutput(real, 'uid=', 'xid='),
   },
