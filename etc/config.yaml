@@ -223,8 +223,8 @@
 # (text)
 #lead_node: none
 
-# How many days `lead_node` must run a kernel without a crash and without getting worse. With a weekly timer,
-# up to 6 means that the other nodes follow in the next run.
+# How many days `lead_node` must run a kernel without a crash and without getting worse. With a weekly timer, up
+# to 6 means that the other nodes follow in the next run.
 # (whole number, 1 to 90)
 #lead_days: 5
 

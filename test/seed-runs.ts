@@ -24,6 +24,7 @@ import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
 import { drawHaServiceUpdate } from './seed-ha-updates.ts';
 import { drawMixedVersions } from './seed-proxmox.ts';
+import { drawShutdownFallback } from './seed-shutdown-fallback.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -69,9 +70,9 @@ interface GeneratedScenario {
 }
 
 function generateScenario(seed: number): GeneratedScenario {
-  const drawn = drawMixedVersions(
+  const drawn = drawShutdownFallback(
     seed,
-    drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed)))),
+    drawMixedVersions(seed, drawUpgradedCanaryNode(seed, drawCanaries(seed, drawHaServiceUpdate(seed, generateSeedWorld(seed))))),
   );
   const chance = drawFaultSwarm(new SeededRandom(seed));
   const { ownNode } = drawn;
