@@ -365,9 +365,9 @@ testCheck('guest-moves', [
   ],
   ['a guest that may be copied needs no replica', policy(replicated([replica('pve3')]), 'migrate-with-disks'), 'nothing'],
   [
-    'a guest that can only go to an older QEMU is said',
-    { cluster: newerHere },
-    ['warning', /1 VM on pve1 can only migrate to nodes with an older QEMU/],
+    'a VM that was started on a newer QEMU than the other nodes have blocks the run',
+    { cluster: { ...newerHere, runningMachines: { 101: { machine: knownValue('pc-i440fx-10.1+pve0'), process: undefined } } } },
+    ['blocker', /cannot be migrated off pve1/, /it was started as pc-i440fx-10.1\+pve0/],
   ],
 ]);
 
