@@ -23,16 +23,18 @@ function findMachineVersion(machine: string | undefined): string | undefined {
 }
 
 /** A VM starts with its pinned machine version, or else with the newest one of its node's QEMU. It keeps that until it stops. */
+export function setRunningMachine(world: SimHosts, guest: SimGuest | undefined): void {
+  if (guest?.kind !== 'qemu') return;
+  const machine = guest.given('machine') ?? '';
+  const version = findMachineVersion(machine) ?? getQemuVersion(world.node(guest.node));
+  guest.runningMachine = `pc-${machine.includes('q35') ? 'q35' : 'i440fx'}-${version}+pve0`;
+}
+
 export function trackRunningMachines(world: SimHosts & { readonly guests: SimGuests }): void {
-  const start = (guest: SimGuest | undefined): void => {
-    if (guest?.kind !== 'qemu') return;
-    const machine = guest.given('machine') ?? '';
-    const version = findMachineVersion(machine) ?? getQemuVersion(world.node(guest.node));
-    guest.runningMachine = `pc-${machine.includes('q35') ? 'q35' : 'i440fx'}-${version}+pve0`;
-  };
-  for (const { name } of world.nodes) for (const guest of world.guests.on(name)) if (guest.runningMachine === undefined) start(guest);
+  for (const { name } of world.nodes)
+    for (const guest of world.guests.on(name)) if (guest.runningMachine === undefined) setRunningMachine(world, guest);
   world.log.listen(({ event }) => {
-    if (event.type === 'guest.runs' && event.how === 'started') start(world.guests.find(event.vmid));
+    if (event.type === 'guest.runs' && event.how === 'started') setRunningMachine(world, world.guests.find(event.vmid));
   });
 }
 

@@ -36,7 +36,7 @@ import { SimTasks } from '../cluster/tasks.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 import { SimAlertmanager } from '../services/alertmanager.ts';
 import { storeSimRejections } from '../cluster/rejections.ts';
-import { trackRunningMachines } from '../guests/version-refusals.ts';
+import { setRunningMachine, trackRunningMachines } from '../guests/version-refusals.ts';
 
 /** The programs that each operating system lacks. */
 const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
@@ -194,6 +194,7 @@ export class World {
   addGuest(vmid: number, spec: GuestSpec): SimGuest {
     const { power, alive } = this.node(spec.on);
     const guest = this.#createGuest(vmid, power === 'up' && alive ? spec : { ...spec, status: 'stopped' });
+    if (guest.runningMachine === undefined) setRunningMachine(this, guest);
     this.guests.add(guest);
     return guest;
   }

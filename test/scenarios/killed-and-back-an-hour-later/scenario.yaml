@@ -1,6 +1,7 @@
 intent: A run that was dead for an hour must look again before it does anything, and finish
 world: three-nodes
 due: [pve2]
+nodes: { pve3: { installed: { pve-qemu-kvm: 10.1.2-4 } } }
 do:
   - when: apt upgrade begins on pve2
     kill: agent

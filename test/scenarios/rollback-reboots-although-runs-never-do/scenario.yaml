@@ -1,6 +1,7 @@
 intent: With reboot set to never, a rollback must still reboot a node that runs the bad kernel
 world: three-nodes
 due: [pve2]
+nodes: { pve3: { installed: { pve-qemu-kvm: 10.1.2-4 } } }
 config: { reboot: never }
 do:
   - { when: +5m after run finished, only: 1st, node: pve2, does: power-cycles }
