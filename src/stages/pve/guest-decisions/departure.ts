@@ -6,6 +6,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { suggestReleasingHold } from '../placement/held-nodes.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isMethodUsableForRebalancing } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -111,7 +112,7 @@ function migrate(
       cluster,
       (released) => 'node' in chooseDrainTarget(guest, released, situation, { queued, blockers }),
     );
-    return [requestPause(situation, createNoTargetPause(guest, choice.refused, release))];
+    return [requestPause(situation, createNoTargetPause(guest, choice.refused, release ?? suggestRoomOrVersions(guest, cluster)))];
   }
   const unblock = rememberGuest(guest.vmid, { blockedSinceMs: undefined });
   if (isTargetBusy(choice.node, getSlotKind(guest, how, cluster), cluster, situation)) return [unblock];
@@ -121,12 +122,17 @@ function migrate(
   return [unblock, ...recordMove(guest, choice.node, situation), startOperation(guest, how, choice.node)];
 }
 
-function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], release: string | undefined): PauseError {
+function suggestRoomOrVersions(guest: GuestFacts, cluster: ClusterState): string {
+  const others = cluster.nodes.filter(({ name, host }) => name !== guest.node && host.answered);
+  const areTooOld = others.length > 0 && others.every(({ name }) => findVersionObstacles(guest, name, cluster).length > 0);
+  return areTooOld ? `give another node the same pve-manager and QEMU as ${guest.node}` : 'free up capacity on another node';
+}
+
+function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], remedy: string): PauseError {
   return new PauseError('drain.no-target', {
     headline: `cannot move ${formatGuestTitle(guest)} off ${guest.node}: no other node can take it`,
     evidence: refusals.join('; '),
-    advice: (retry) =>
-      `${release ?? 'free up capacity on another node'}, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
+    advice: (retry) => `${remedy}, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 
