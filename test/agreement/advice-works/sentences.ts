@@ -104,6 +104,7 @@ function removeHaRules(site: ChangedSite, vmids: readonly number[]): ChangedSite
 const configurationSentences: readonly Sentence[] = [
   // These only describe the lines to paste, or the line to change.
   [/let proxroll (shut (it|them) down( and restart (it|them) on another node| while \w+ node reboots)|migrate (it|them))/, doNothing],
+  [/like any guest that cannot move/, doNothing],
   [/let proxroll shut down .*? while \S+ reboots|let (vm|ct) \d+ \(.*?\) migrate|let (it|them) go down with \w+ node/, doNothing],
   [/migrate (it|them) with \w+ local disks, which takes longer|accept it\b|accept that the guests hang, .*? reboots/, doNothing],
   [/(keep (it|them) running, and )?reboot .*? yourself when it suits you|patch \S+ by hand/, doNothing],
