@@ -23,7 +23,7 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
 function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
   const needsHostFile = Object.entries(guest.configLines).some(
     ([key, value]) =>
-      /^(dev\d+|hookscript|lxc\..*)$/.test(key) ||
+      /^((dev|hostpci)\d+|hookscript|lxc\..*)$/.test(key) ||
       (value.includes('media=cdrom') && !value.startsWith('none')) ||
       isLocalExtraVolume(key, value, world),
   );
