@@ -42,6 +42,10 @@ export class SimGuests {
     return this.#all;
   }
 
+  findIncludingDeleted(vmid: number): SimGuest | undefined {
+    return this.#byId.get(vmid);
+  }
+
   find(vmid: number): SimGuest | undefined {
     const guest = this.#byId.get(vmid);
     return guest?.exists === true ? guest : undefined;

@@ -9,7 +9,7 @@ import { readNodeSettings } from './node-settings.ts';
 
 export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHistory): boolean {
   const { world } = history;
-  const guest = world.guests.find(vmid);
+  const guest = world.guests.findIncludingDeleted(vmid);
   if (guest === undefined) return false;
   const isHa = guest.ha !== undefined;
   if (usesOwnNode(guest, world) || (isHa && (world.spec.ha?.rules ?? []).length > 0)) return true;
@@ -23,7 +23,7 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
 function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
   const needsHostFile = Object.entries(guest.configLines).some(
     ([key, value]) =>
-      /^((dev|hostpci)\d+|hookscript|lxc\..*)$/.test(key) ||
+      /^(dev\d+|hookscript|lxc\..*)$/.test(key) ||
       (value.includes('media=cdrom') && !value.startsWith('none')) ||
       isLocalExtraVolume(key, value, world),
   );
