@@ -5,6 +5,7 @@ import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/ev
 import { getNewestKernel, type SimNode } from '../hosts/node.ts';
 import {
   findFirstViolation,
+  getConfigAt,
   happenedJustBefore,
   splitIntoRuns,
   wasShutDownByOperator,
@@ -143,13 +144,19 @@ export function checkNodesRebootedOnce(history: RunHistory): string | undefined 
   });
 }
 
-/** A later run may reboot a node again that it rolls back, or that has since got packages, or has not booted its newest or pinned kernel. */
-function isRebootDueInNewRun(node: string, fromIndex: number, toIndex: number, { facts, journal, world }: RunHistory): boolean {
+/**
+ * A later run may reboot a node again that it rolls back, or that has since got packages, or has not booted its newest or pinned kernel.
+ * A reboot-only run is an order to reboot every node once, whatever an earlier run has done.
+ */
+function isRebootDueInNewRun(node: string, fromIndex: number, toIndex: number, history: RunHistory): boolean {
+  const { facts, journal, world } = history;
   const types = journal.filter(({ at }) => at > fromIndex && at <= toIndex).map(({ event }) => event.type);
   const end = types.findIndex((type) => type === 'run.abandoned' || type === 'run.finished');
   if (end === -1 || types.lastIndexOf('run.began') < end) return false;
-  const began = journal.filter(({ at, event }) => at <= toIndex && event.type === 'run.began').at(-1)?.event;
-  if (began?.type === 'run.began' && began.rollback?.node === node) return true;
+  const began = journal.filter(({ at, event }) => at <= toIndex && event.type === 'run.began').at(-1);
+  if (began?.event.type === 'run.began' && began.event.rollback?.node === node) return true;
+  const { upgrade, reboot } = getConfigAt(history, began?.atMs ?? 0);
+  if (upgrade === 'none' && reboot === 'always') return true;
   const events = facts.slice(fromIndex, toIndex).flatMap(({ event }) => ('node' in event && event.node === node ? [event] : []));
   const kernel = events.flatMap((event) => (event.type === 'node.up' ? [event.kernel] : [])).at(-1);
   // A cancelled rollback leaves its pin for the next run.

@@ -197,6 +197,16 @@ test('invariant 6 allows a second reboot only by an operator, or in a new run th
   assert.equal(judgeBetween(current, ...restarts.slice(0, 1), installs), 'pve1 was rebooted a second time');
 });
 
+test('invariant 6 allows each reboot-only run one reboot of a node', () => {
+  const boots: Entry = { type: 'node.up', node: 'pve1', bootId: 'b', kernel: '6.14.11-4-pve', fallback: '6.14.11-4-pve' };
+  const judgeWith = (config: RawConfig, ...between: readonly Entry[]) =>
+    judge(6, buildHistory({}, [reboots, boots, ...between, reboots], config));
+  assert.equal(judgeWith({ upgrade: 'none', reboot: 'always' }, ...restarts), undefined);
+  assert.equal(judgeWith({ upgrade: 'none', reboot: 'always' }), 'pve1 was rebooted a second time');
+  assert.equal(judgeWith({ upgrade: 'none' }, ...restarts), 'pve1 was rebooted a second time');
+  assert.equal(judgeWith({ reboot: 'always' }, ...restarts), 'pve1 was rebooted a second time');
+});
+
 test('invariant 7 accepts an offline datastore in a guest that hangs only if the report says how to reopen it', () => {
   const inside = { product: 'pbs', stores: { tank: 'type=offline,message=proxroll r' } } as const;
   const judgeServer = (hangs: boolean, left: readonly string[]) => {
