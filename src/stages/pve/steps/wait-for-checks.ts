@@ -189,12 +189,24 @@ export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunConte
 }
 
 /**
- * Waits until no other node is offline, before an interrupted step is tried again. The remaining checks would object to what the first
- * attempt has left, such as half-installed packages.
+ * Waits until no other node is offline or has got worse, before a delayed or interrupted step acts. It makes no query if `cluster` shows no
+ * problem. The remaining checks would object to what the first attempt has left.
  */
 export async function waitForOtherNodes(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
-  const listFindings = (state: ClusterState) => listOfflineNodeFindings(node, state, context);
-  if (listFindings(cluster).some(isBlockingFinding)) await waitForChecksToPass(context, node, listFindings);
+  if (hasHalfInstalledPackages(node, cluster)) {
+    // A half-installed node is completed even if another one has got worse. The checks before its reboot still hold it back.
+    const listFindings = (state: ClusterState) => listOfflineNodeFindings(node, state, context);
+    if (listFindings(cluster).some(isBlockingFinding)) await waitForChecksToPass(context, node, listFindings);
+    return;
+  }
+  const findings = [...listOfflineNodeFindings(node, cluster, context), ...listWorsenedNodeFindings(node, cluster, new Map(), context)];
+  if (listUnacceptedBlockers(findings, context).length > 0) await waitForOtherNodesToBeHealthy(node, context);
+  else await assertNoNewKernelErrors(node, cluster, context);
+}
+
+function hasHalfInstalledPackages(node: string, cluster: ClusterState): boolean {
+  const { host } = getNodeOrThrow(cluster, node);
+  return host.answered && host.facts.dpkgAudit.known && host.facts.dpkgAudit.value !== '';
 }
 
 /** Waits until no other node is offline or has got worse. The node's own checks would object to a guest that its drain is waiting for. */
