@@ -76,9 +76,17 @@ function listOwnFailures(node: string, situation: Situation): readonly ReturnFai
   });
 }
 
+/** Besides those that the maintenance moved away, these are guests that the run had shut down, and that HA has started on another node. */
+function listHaServicesDueBack(node: string, run: RunState): ReadonlySet<string> {
+  const moved = run.temporaryChanges.flatMap((change) =>
+    change.kind === 'ha-moved' && change.home === node ? getHaServiceId({ kind: change.guest, vmid: change.vmid }) : [],
+  );
+  return new Set([...getHaServicesBeforeMaintenance(node, run), ...moved]);
+}
+
 /** Lists the HA guests of the node that run elsewhere although the HA manager's own attempt to bring them back is over, or never comes. */
 function listHaGuestsLeftAway(node: string, { run, observed }: Situation): readonly GuestFacts[] {
-  const before = getHaServicesBeforeMaintenance(node, run);
+  const before = listHaServicesDueBack(node, run);
   if (before.size === 0 || hasOwnHaMaintenance(node, run)) return [];
   const { guests, cluster } = observed.cluster();
   const started = listHaServices(cluster).filter(({ sid, requested }) => before.has(sid) && requested === 'started');
@@ -128,7 +136,7 @@ export function describeBlockingFailures(node: string, failures: readonly Return
 export function findReturnFailure(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
   const { id, node } = step;
   if (id !== buildNodeStepId(node, 'return') || isFailedReturnAccepted(node, situation.run)) return undefined;
-  const isHaInvolved = getHaServicesBeforeMaintenance(node, situation.run).size > 0;
+  const isHaInvolved = listHaServicesDueBack(node, situation.run).size > 0;
   if (!isHaInvolved && listOwnFailures(node, situation).length === 0) return undefined;
   const failures = listFailures(node, situation);
   const [first] = failures;
