@@ -24,7 +24,7 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   if (findDrainedNode(state) !== undefined) return [];
   const temporaryChanges = listChangesToRevertAtPause(state, timeline);
   const managed = new Set(temporaryChanges.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
-  const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
+  const isDown = (change: TemporaryChange) => 'vmid' in change || (keepsNodeInHaMaintenance(change) && managed.has(change.node));
   const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
   // Stopped OSDs are always started again before the run pauses, unless their node is unreachable.
   const stoppedOsds =
@@ -137,16 +137,21 @@ function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readon
   );
   return temporaryChanges.filter(
     (change) =>
-      (change.kind === 'ha-maintenance' && managed.has(change.node)) ||
+      (keepsNodeInHaMaintenance(change) && managed.has(change.node)) ||
       ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && stableNodes.has(getAwaitedMachine(change))) ||
       isBalancer(change) ||
       change.kind === 'guard' ||
-      ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
+      ((keepsNodeInHaMaintenance(change) || change.kind === 'noout' || change.kind === 'closed') &&
         !changing.has(change.node) &&
         change.node !== awaitingRollback &&
         !protectsRestartingOsds(change, steps)) ||
       ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && !changing.has(getAwaitedMachine(change))),
   );
+}
+
+/** The block of an LRM outlasts the request for maintenance if its node was offline when that was withdrawn. */
+function keepsNodeInHaMaintenance(change: TemporaryChange): change is Extract<TemporaryChange, { kind: 'ha-maintenance' | 'lrm-blocked' }> {
+  return change.kind === 'ha-maintenance' || change.kind === 'lrm-blocked';
 }
 
 /**

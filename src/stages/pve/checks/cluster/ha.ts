@@ -10,6 +10,7 @@ import {
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { isLrmBlocked } from '../../../../model/run/temporary-change.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
@@ -91,6 +92,8 @@ function checkHaNode(
     );
   if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
     if (ownedByRun.maintenance.includes(name)) return [];
+    // An LRM that the run keeps from starting cannot report that the maintenance has ended.
+    if (!node.maintenanceRequested && isLrmBlocked(name, scope.temporaryChanges ?? [])) return [];
     const next = `when the maintenance is finished: ha-manager crm-command node-maintenance disable ${name}`;
     return toBlocker(
       `${name} is in HA maintenance mode, which this run did not enable`,
