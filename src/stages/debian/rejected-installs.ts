@@ -102,6 +102,19 @@ export async function reportRejectedInstalls(
   });
 }
 
+/**
+ * Does the same for an interrupted upgrade that is not repeated, because its machine is skipped or nothing is pending any more.
+ *
+ * @throws PauseError if the list of rejections is damaged.
+ */
+export async function reportRejectedPartialInstalls(id: string, context: RunContext): Promise<void> {
+  const state = context.state().steps.get(id);
+  const baseline = state?.status === 'in-flight' ? state.remembered : state?.interruptedAttempts?.at(-1);
+  if (state?.step.kind !== 'upgrade' || baseline === undefined) return;
+  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(emptyPackageSet, getHostShell(context, state.step.node)));
+  await reportRejectedInstalls(state.step, { pins }, baseline, context);
+}
+
 export const manualDowngradeAdvice = 'install the previous version on the machine, or wait for a fixed one';
 
 export function describeRejectedInstalls(found: readonly InstalledVersion[]): string {

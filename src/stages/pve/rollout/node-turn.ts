@@ -54,6 +54,7 @@ import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records
 import { forgetFailedReturn } from '../steps/return-records.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { getInstalledPackages, withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**
@@ -227,7 +228,11 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
         evidence: planned.reason.why,
         advice: `${planned.reason.remedy ?? 'fix that'}; then: proxroll resume`,
       });
-    if (getNodeOrThrow(cluster, node).host.answered) await recordPartialUpgrade(node, context);
+    if (getNodeOrThrow(cluster, node).host.answered) {
+      await recordPartialUpgrade(node, context);
+      await reportRejectedPartialInstalls(buildNodeStepId(node, 'upgrade'), context);
+    }
+    const rejected = listRejectedInstallNotes(node, context.state());
     const isUpToDate = isSkippedAsUpToDate(planned.reason);
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
@@ -235,7 +240,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
       node,
       packages,
       rebooted: false,
-      left: packages === 0 ? [planned.reason.why] : [],
+      left: [...rejected, ...(packages === 0 ? [planned.reason.why] : [])],
+      ...(rejected.length === 0 ? {} : { failed: true }),
       ...(isUpToDate && packages === 0 ? { upToDate: true } : {}),
     });
     return 'nothing-to-do';
