@@ -141,7 +141,7 @@ function listChangesToRevertAtPause(state: RunState, timeline: Timeline): readon
       ('vmid' in change && isTakenDownByRun(change, { run: state, timeline }) && stableNodes.has(getAwaitedMachine(change))) ||
       isBalancer(change) ||
       change.kind === 'guard' ||
-      ((keepsNodeInHaMaintenance(change) || change.kind === 'noout' || change.kind === 'closed') &&
+      ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
         !changing.has(change.node) &&
         change.node !== awaitingRollback &&
         !protectsRestartingOsds(change, steps)) ||

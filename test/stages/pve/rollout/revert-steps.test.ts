@@ -185,6 +185,12 @@ const pauses: readonly [when: string, changes: readonly TemporaryChange[], event
   ['while the OSDs of another node restart', [noout], restartCeph('osd', 'pve3'), ['pve2 protect-off']],
   ['before the OSDs restart', [noout], restartCeph('osd').slice(0, 1), ['pve2 protect-off']],
   ['with a blocked LRM', [{ kind: 'lrm-blocked', node: 'pve2' }], [], []],
+  [
+    'with a blocked LRM and a stopped HA guest',
+    [{ kind: 'lrm-blocked', node: 'pve2' }, haStopped],
+    reach('done', 'upgrade'),
+    ['pve2 maintenance-off', 'pve2 return [103]'],
+  ],
   ...['upgrade', 'dnf-upgrade', 'restart', 'update-app', 'settings'].flatMap((word): typeof pauses => [
     [`during the step ${word} of a server`, offlineNas, nasAt('in-flight', word), []],
     [`after the step ${word} of a server`, offlineNas, nasAt('done', word), nasIsBack],
