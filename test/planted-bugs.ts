@@ -109,7 +109,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     invariant: 33,
     bug: 'a node on an older release is taken for a suitable migration target',
-    scenario: `${threeNodeScenario}own-node: pve1\nonly: [pve2]\nnodes: { pve3: { pve: 8, memory: 256GiB } }`,
+    scenario: `${threeNodeScenario}own-node: pve1\nonly: [pve2]\nnodes: { pve3: { pve: 8, memory: 256GiB, installed: { pve-qemu-kvm: 10.0.2-4 } } }`,
     ports: (real) => replaceInOutput(real, '8.4.9', '9.0.10'),
   },
   {

@@ -68,7 +68,9 @@ export const plantedPromiseBugs: readonly PlantedBug[] = [
   {
     invariant: 11,
     bug: 'a node that gets only security updates is upgraded in full',
-    scenario: 'world: three-nodes\nconfig: { nodes: { pve3: { upgrade: security } } }',
+    scenario: `world: three-nodes
+nodes: { pve3: { pending: [{ name: bash, from: 5.2.37-2, to: 5.2.37-2+b5, origin: 'Debian:13.1/stable' }] } }
+config: { nodes: { pve3: { upgrade: security } } }`,
     ports: strayUpgrade,
     hours: 1,
   },
