@@ -107,7 +107,9 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
     listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, { world, journal, facts }, reported)),
   );
   if (closed !== undefined) return `datastores of ${closed.name} are still offline`;
-  const unserved = world.allMachines.find(
+  // A guest that is off starts Samba when it boots.
+  const running = world.allMachines.filter((machine) => world.guests.all.every(({ inside, up }) => up || inside !== machine));
+  const unserved = running.find(
     ({ power, services, enabledServices, failedUnits }) =>
       power === 'up' && [services, failedUnits].every((names) => !names.includes(fileServer)) && enabledServices.includes(fileServer),
   );
