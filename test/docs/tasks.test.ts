@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { packageSets } from '../../sim/world/presets.ts';
 import type { PackageSpec } from '../../sim/world/spec.ts';
 import type { World } from '../../sim/world/world.ts';
 import { skipUnlessInstalled } from '../required-programs.ts';
@@ -317,13 +318,22 @@ testTask('Keep a VM in place', {
     );
   },
   failures: {
-    async 'when the packages of its node would disturb it'(start) {
+    async 'when the packages of its node restart the HA services'(start) {
       const reader = start({ due: ['pve2'] });
+      await reader.follow(1);
+      await reader.follow(2);
+      const { world } = reader;
+      assert.deepEqual([countPending(world), world.node('pve2').runningKernel], [[0, 0, 0], oldKernel]);
+      assert.deepEqual([locate(world, 140), world.guest(140).interruptions, wasMigrated(world, 140)], ['running on pve2', [], false]);
+    },
+    async 'when the packages of its node would disturb it'(start) {
+      const pending = [...(packageSets['month-9'] ?? []), { name: 'corosync', from: '3.1.9-pve2', to: '3.1.10-pve1' }];
+      const reader = start({ due: ['pve2'], nodes: { pve2: { pending } } });
       await reader.follow(1);
       const [result = ''] = await reader.follow(2);
       const { world } = reader;
-      assert.match(result, /pve2 11 updates not installed: .* vm 140 \(gaming\) cannot leave/);
-      assert.deepEqual([countPending(world), world.guest(140).interruptions], [[0, 11, 0], []]);
+      assert.match(result, /pve2 12 updates not installed: .*corosync would disrupt .* vm 140 \(gaming\) cannot leave/);
+      assert.deepEqual([countPending(world), world.guest(140).interruptions], [[0, 12, 0], []]);
       for (const line of ['qm shutdown 140', 'sleep 15', 'proxroll run pve2']) await reader.type(line);
       assert.deepEqual(countPending(world), [0, 0, 0]);
       await reader.follow(3);
