@@ -6,7 +6,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { closeChange, identifyGuest, recordChange, rememberGuest, reportLostGuest, requestPause, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation } from './guest-state.ts';
-import { findNodeWhereStartFailed, findOnlineFallbackNode, listMigrationFailures } from './offline-move.ts';
+import { describeFailedStart, findNodeWhereStartFailed, findOnlineFallbackNode, listMigrationFailures } from './offline-move.ts';
 import { findStorageServer, isWithinGracePeriod } from './open-shutdown.ts';
 import {
   formatLogHint,
@@ -75,7 +75,7 @@ function decideAfterFailedStart(
   const { run, config, cachedCluster } = situation;
   // The start is only retried if it was interrupted before `qm` or `pct` ran, for example by a power failure.
   if (!begun && failures.filter(({ how }) => how === 'start').length < config.attempts.guest) return [];
-  if (findOnlineFallbackNode(vmid, from, cachedCluster, situation) !== undefined) return [];
+  if (findOnlineFallbackNode(vmid, from, situation) !== undefined) return [];
   const home = findGuestChange(run, vmid)?.home;
   const alternative =
     home !== undefined && isOnNewerRelease(from, home, cachedCluster)
@@ -83,7 +83,12 @@ function decideAfterFailedStart(
       : '';
   const remedy = `start it manually on ${from}${alternative}${formatLogHint(situation, vmid)}`;
   const headline = `${title} was shut down for a move and now fails to start`;
-  return reportLostGuest(situation, vmid, { headline, evidence: `${from}: ${why}`, advice: `${remedy}; then: proxroll resume`, remedy });
+  return reportLostGuest(situation, vmid, {
+    headline,
+    evidence: describeFailedStart(vmid, from, why, situation),
+    advice: `${remedy}; then: proxroll resume`,
+    remedy,
+  });
 }
 
 /** Makes the journal say what is left to undo for a guest that is still on its node. */

@@ -4,7 +4,7 @@ import type { GuestOperation } from '../../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
 import { closeChange, recordChange, rememberGuest, reportLostGuest, skipGuest, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation } from './guest-state.ts';
-import { findOnlineFallbackNode } from './offline-move.ts';
+import { describeFailedStart, findOnlineFallbackNode } from './offline-move.ts';
 import { getAttempts, isInherited, type FailedGuestOperation, type GuestOperationResult, type Situation } from './situation.ts';
 
 /** How long to wait before retrying a failed move or start whose cause may be temporary. */
@@ -37,7 +37,7 @@ function decideAfterFailure(
   { why, begun, stoppedOn }: FailedGuestOperation,
   situation: Situation,
 ): readonly GuestAction[] {
-  const { run, config, cachedCluster, nowMs } = situation;
+  const { run, config, nowMs } = situation;
   const { vmid, title, how, from, to } = move;
   // The failure does not count if the guest is down or may still stop, because it must be started in any case.
   if (stoppedOn !== undefined || mayStillStop(move, situation)) return [];
@@ -54,7 +54,7 @@ function decideAfterFailure(
     case 'stays':
       return [count, skipGuest(vmid, why)];
     case 'lost': {
-      if (findOnlineFallbackNode(vmid, from, cachedCluster, situation) !== undefined)
+      if (findOnlineFallbackNode(vmid, from, situation) !== undefined)
         return [count, rememberGuest(vmid, { fallbackReason: `${from}: the guest failed to start on its original node: ${why}` })];
       const remedy = `start it manually on ${from}`;
       const headline = `${title} was stopped while moving back to its original node and now fails to start`;
@@ -62,7 +62,7 @@ function decideAfterFailure(
         count,
         ...reportLostGuest(situation, vmid, {
           headline,
-          evidence: `${from}: ${why}`,
+          evidence: describeFailedStart(vmid, from, why, situation),
           advice: `${remedy}, then: proxroll resume`,
           remedy,
           failedGuests: [vmid],

@@ -14,7 +14,6 @@ import { chooseDrainTarget } from './drain-target.ts';
 import { deriveGuestState, findGuestChange, getOfflineMovePhase } from './guest-state.ts';
 import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
 import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
 
 /**
  * Returns the operation with which an evacuation method begins.
@@ -80,7 +79,7 @@ export function continueOfflineMoves(
 /** The guest moves to another node, or is started where it is if no node can take it. If it fails to start on its target, it moves back. */
 function continueOfflineMove({ guest, phase }: GuestMidMove, cluster: ClusterState, situation: Situation): readonly GuestAction[] {
   const { vmid, node } = guest;
-  const fallbackNode = findOnlineFallbackNode(vmid, node, cluster, situation);
+  const fallbackNode = findOnlineFallbackNode(vmid, node, situation);
   if (fallbackNode !== undefined) return [startOperation(guest, 'offline-migration', fallbackNode)];
   // The guest is already down, so another target is tried before it is started on its old node.
   const last = listMovesOfGuest(situation.run, vmid).at(-1);
@@ -98,14 +97,36 @@ export function listMigrationFailures(vmid: number, situation: Situation): reado
   return getAttempts(situation, vmid).failures.filter(({ how }) => how !== 'halt');
 }
 
-/** Returns the node to which a guest that failed to start should go back, provided that it is online and its versions allow that. */
-export function findOnlineFallbackNode(vmid: number, node: string, cluster: ClusterState, { run, config }: Situation): string | undefined {
-  const fallbackNode = findFallbackNodeAfterFailedStart(listMovesOfGuest(run, vmid), node, config.attempts.guest);
-  if (fallbackNode === undefined) return undefined;
-  const guest = valueOrDefault(cluster.guests, []).find((candidate) => candidate.vmid === vmid);
-  if (guest !== undefined && findVersionObstacles({ ...guest, node }, fallbackNode, cluster, false).length > 0) return undefined;
-  const target = getNodeOrThrow(cluster, fallbackNode);
-  return target.online && findReleaseObstacles(getNodeOrThrow(cluster, node), target).length === 0 ? fallbackNode : undefined;
+/**
+ * Returns the node to which a guest that failed to start should go back, provided that it is online and its versions allow that. This needs
+ * the current cluster, because the failed move itself may have given the guest a uid.
+ */
+export function findOnlineFallbackNode(vmid: number, node: string, situation: Situation): string | undefined {
+  const fallback = findFallback(vmid, node, situation);
+  if (fallback === undefined || fallback.versionObstacles.length > 0) return undefined;
+  const { cluster } = situation.observed.cluster();
+  const target = getNodeOrThrow(cluster, fallback.node);
+  return target.online && findReleaseObstacles(getNodeOrThrow(cluster, node), target).length === 0 ? fallback.node : undefined;
+}
+
+/** Adds to the error of a failed start which versions keep the guest from going back. */
+export function describeFailedStart(vmid: number, node: string, why: string, situation: Situation): string {
+  const fallback = findFallback(vmid, node, situation);
+  if (fallback === undefined || fallback.versionObstacles.length === 0) return `${node}: ${why}`;
+  return `${node}: ${why}; it cannot go back to ${fallback.node}: ${fallback.versionObstacles.join('; ')}`;
+}
+
+interface Fallback {
+  readonly node: string;
+  readonly versionObstacles: readonly string[];
+}
+
+function findFallback(vmid: number, node: string, { run, config, observed }: Situation): Fallback | undefined {
+  const source = findFallbackNodeAfterFailedStart(listMovesOfGuest(run, vmid), node, config.attempts.guest);
+  if (source === undefined) return undefined;
+  const { cluster, guests } = observed.cluster();
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  return { node: source, versionObstacles: guest === undefined ? [] : findVersionObstacles({ ...guest, node }, source, cluster, false) };
 }
 
 /** The operations that take a guest off its node and so begin a new move. Any other operation is a later phase of the same move. */

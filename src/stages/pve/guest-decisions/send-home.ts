@@ -43,7 +43,7 @@ function moveHome(guest: GuestFacts, home: string, circumstances: InterruptionCi
   if (autostart === 'running') return [];
   // A guest that failed to start at home goes back to the node where it last ran.
   const hasFailed = getAttempts(situation, vmid).fallbackReason !== undefined;
-  const fallbackNode = hasFailed ? findOnlineFallbackNode(vmid, node, cluster, situation) : undefined;
+  const fallbackNode = hasFailed ? findOnlineFallbackNode(vmid, node, situation) : undefined;
   if (fallbackNode !== undefined) return [startOperation(guest, 'offline-migration', fallbackNode)];
   if (phase === 'start' || autostart === 'over' || node === home) return [startOperation(guest, 'start')];
   const method = chooseEvacuationMethod(guest, cluster, config);
