@@ -467,7 +467,6 @@ chance:
   absence: 604800000ms
   after:
     step:
-      - cancel
       - ceph rebalances
       - client work
       - alert
