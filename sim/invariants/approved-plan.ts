@@ -38,7 +38,8 @@ function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | 
 
 /** The process that continues a run after a crash or the reboot of its node acts for whoever resumed the run last. */
 function wasResumedByTimer({ journal, processes }: RunHistory, atMs: number): boolean {
-  const lifecycle = journal.filter((entry) => entry.atMs <= atMs && entry.event.type.startsWith('run.'));
+  const allRuns = journal.filter((entry) => entry.atMs <= atMs && entry.event.type.startsWith('run.'));
+  const lifecycle = allRuns.slice(allRuns.map(({ event }) => event.type).lastIndexOf('run.began'));
   const resumed = lifecycle[lifecycle.map(({ event }) => event.type).lastIndexOf('run.paused') + 1];
   return processes.filter((process) => process.atMs <= (resumed?.atMs ?? atMs)).at(-1)?.isStartedByTimer === true;
 }
