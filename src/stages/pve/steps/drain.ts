@@ -7,6 +7,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { buildNodeStepId, type DrainStep, type StopGuestsStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';
+import { createStartedVmReader } from '../discovery/running-machines.ts';
 import { formatManualDrainAdvice, listDrainObstacles } from '../guest-decisions/drain-obstacles.ts';
 import { assessEvacuation } from '../guest-decisions/evacuation-status.ts';
 import { limitToPrefetchBatch, listFirstGuestsToMove } from '../migration/drain-prefetch.ts';
@@ -110,6 +111,7 @@ function createRecheck({ id, node }: DrainStep, context: RunContext): () => Prom
 
 function createDrainSession(step: DrainStep, context: RunContext): Session {
   const preconditions = consumePrefetchedPreconditions(step.node, context);
+  const addStartedVms = createStartedVmReader(step.node, context);
   return createSession(context, {
     listGuests: async (upcoming) => {
       await ensureStorageServersLocated(context);
@@ -118,7 +120,7 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
         refreshClusterState(context),
         prefetchMigrationPreconditions(guests, context.getClusterState(), preconditions),
       ]);
-      return listed;
+      return addStartedVms(listed);
     },
     admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
     recheck: createRecheck(step, context),
@@ -126,6 +128,7 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     callOffMaintenance: callOffHaMaintenance,
     readers: {
+      cluster: async () => addStartedVms(await refreshClusterState(context)),
       maintenanceGate: (node) => assessPendingHaMaintenance(node, context),
       migrationBlockers: (guest, cluster) => getMigrationBlockersByNode(guest, cluster, preconditions),
     },
