@@ -13,6 +13,7 @@ export const decisionsGroup: AreaGroup = {
     'src/engine/steps/',
     'src/stages/pve/guest-decisions/',
     'src/stages/pve/discovery/changed-guests.ts',
+    'src/model/plan/legacy-node-plans.ts',
     'src/model/plan/plan-facts.ts',
     'src/model/plan/step-disruption.ts',
     'src/web/auth/permissions.ts',
@@ -33,5 +34,6 @@ export const decisionsGroup: AreaGroup = {
     'gates/node-health/network-areas': [nodeHealthTable],
     'gates/node-health/question': [nodeHealthTable],
     'gates/node-health/service-areas': [nodeHealthTable],
+    'model/plan/legacy-node-plans': ['test/cli/approvals-of-0.5.0/clusters.test.ts'],
   },
 };

@@ -86,6 +86,7 @@ const nodePlan = object<NodePlan>({
   disrupts: [optional(disruptedGuests), 'Every guest that is stopped or restarted for this node, wherever it runs.'],
   out: [optional(migrations), 'The migrations that empty the node.', { as: 'drainMigrations' }],
   back: [optional(migrations), 'The migrations that bring guests back.', { as: 'returnMigrations' }],
+  afterNodes: [optional(texts), 'The nodes that are patched earlier, because their present versions are too old for its guests.'],
   note: noteField,
 });
 

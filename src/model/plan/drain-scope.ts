@@ -1,7 +1,8 @@
-/** Defines which guests a drain affects. */
+/** Defines which guests a drain affects, and which packages call for one. */
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { chooseEvacuationMethod, isHaManagedGuest, type GuestPolicyConfig } from '../guests/evacuation-method.ts';
 import type { GuestFacts } from '../guests/guest.ts';
+import type { PackageSet } from '../packages/package-set.ts';
 import type { Step } from './step.ts';
 
 /**
@@ -10,6 +11,28 @@ import type { Step } from './step.ts';
  * - `none`: the node is not drained.
  */
 export type DrainScope = 'all' | 'ha' | 'none';
+
+/** Upgrading these packages restarts something that running guests depend on. */
+const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr)$/;
+
+/**
+ * Upgrading these packages restarts the node's HA services, through the dpkg trigger `pve-api-updates`. A local resource manager (LRM) with
+ * active services keeps its watchdog armed and does not exit until the HA manager has frozen them. Without any, it closes its watchdog and
+ * exits at once (`work` in PVE::HA::LRM). It never touches a guest outside HA.
+ */
+const restartsHaServices = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
+
+export function listGuestDisruptingUpgrades(set: PackageSet): readonly string[] {
+  return listUpgraded(set, disruptsGuests);
+}
+
+export function listHaRestartingUpgrades(set: PackageSet): readonly string[] {
+  return listUpgraded(set, restartsHaServices);
+}
+
+function listUpgraded({ changes }: PackageSet, pattern: RegExp): readonly string[] {
+  return changes.filter(({ from, name }) => from !== undefined && pattern.test(name)).map(({ name }) => name);
+}
 
 /** Returns which guests these steps take off their node. */
 export function getDrainScope(steps: readonly Step[]): DrainScope {

@@ -29,6 +29,7 @@ import { findOwnRestart } from './planned-interruptions.ts';
 import { describePossibleRestart, limitPossibleRestarts } from './possible-restarts.ts';
 import { describeTargets } from './targets.ts';
 import { getDrainScope } from './drain-scope.ts';
+import { translateLegacyNodePlans } from './legacy-node-plans.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -215,13 +216,13 @@ export function referenceMatchesPlan(reference: PlanDigestReference, plan: Plan)
   // Release 0.4.0 saved the commands of hooks with secrets that are masked now.
   const hashPlan = (one: Plan) =>
     computePlanDigest({ ...limitPossibleRestarts(one, undefined), hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
-  return reference.plan !== undefined && hashPlan(reference.plan) === hashPlan(plan);
+  return reference.plan !== undefined && hashPlan(translateLegacyNodePlans(reference.plan, plan)) === hashPlan(plan);
 }
 
 /** Checks that two plans have the same machines in the same order, with the same steps and the same effect on guests. */
 export function plansDifferOnlyInPackages(before: Plan, after: Plan): boolean {
   const hashWithoutUpdates = (plan: Plan) => hashFacts(listPlanFacts(plan).filter(({ followsUpdates }) => followsUpdates !== true));
-  return hashWithoutUpdates(before) === hashWithoutUpdates(after);
+  return hashWithoutUpdates(translateLegacyNodePlans(before, after)) === hashWithoutUpdates(after);
 }
 
 export interface PlanDifference extends Pick<PlanFact, 'about' | 'what' | 'exactly'> {

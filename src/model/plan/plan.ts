@@ -54,6 +54,8 @@ export interface NodePlan {
   readonly out?: readonly PlannedGuestMigration[];
   /** The migrations that bring guests back once the node is healthy. */
   readonly back?: readonly PlannedGuestMigration[];
+  /** The nodes that are patched earlier, because their present versions are too old for this node's guests. */
+  readonly afterNodes?: readonly string[];
   /** A remark for the user, such as why the node has this position in the order. */
   readonly note?: string;
 }

@@ -3,23 +3,13 @@ import type { Config } from '../../../config/schema.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { DrainScope } from '../../../model/plan/drain-scope.ts';
+import { listGuestDisruptingUpgrades, listHaRestartingUpgrades, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
 import { getHostFacts, isHaInUse, listActiveGuests } from '../discovery/node-selectors.ts';
 import { isRebootCertain } from './required-reboot.ts';
 
 type DrainSetting = Config['drain'];
-
-/** Upgrading these packages restarts something that running guests depend on. */
-const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr)$/;
-
-/**
- * Upgrading these packages restarts the node's HA services, through the dpkg trigger `pve-api-updates`. A local resource manager (LRM) with
- * active services keeps its watchdog armed and does not exit until the HA manager has frozen them. Without any, it closes its watchdog and
- * exits at once (`work` in PVE::HA::LRM). It never touches a guest outside HA.
- */
-const restartsHaServices = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
 
 interface PlannedUpgrade {
   readonly node: string;
@@ -37,10 +27,8 @@ export function chooseDrainScope(upgrade: PlannedUpgrade, cluster: ClusterState,
   if (isInDoubt && chooseDrainScope({ ...upgrade, reboots: false }, cluster, config) === 'none') return 'none';
   if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set) ? 'all' : 'none';
   if (cluster.membership.kind === 'lone' || isEmptyPackageSet(set) || config.drain === 'when-rebooting') return 'none';
-  if (config.drain === 'always' || listUpgraded(set, disruptsGuests).length > 0) return 'all';
-  return listUpgraded(set, restartsHaServices).length > 0 && isHaInUse(cluster) && (expectsHaGuests || hasHaWork(node, cluster))
-    ? 'ha'
-    : 'none';
+  if (config.drain === 'always' || listGuestDisruptingUpgrades(set).length > 0) return 'all';
+  return listHaRestartingUpgrades(set).length > 0 && isHaInUse(cluster) && (expectsHaGuests || hasHaWork(node, cluster)) ? 'ha' : 'none';
 }
 
 /**
@@ -57,14 +45,10 @@ function hasHaWork(node: string, cluster: ClusterState): boolean {
   return hasActiveService || hasRunningGuest || isHaMaintenanceRequested(node, cluster);
 }
 
-function listUpgraded({ changes }: PackageSet, pattern: RegExp): readonly string[] {
-  return changes.filter(({ from, name }) => from !== undefined && pattern.test(name)).map(({ name }) => name);
-}
-
 export function describeDrainReason(set: PackageSet, cluster: ClusterState, setting: DrainSetting): string {
   if (setting === 'always') return 'drain: always';
-  const forGuests = listUpgraded(set, disruptsGuests);
-  const forHa = isHaInUse(cluster) ? listUpgraded(set, restartsHaServices) : [];
+  const forGuests = listGuestDisruptingUpgrades(set);
+  const forHa = isHaInUse(cluster) ? listHaRestartingUpgrades(set) : [];
   return [
     ...(forGuests.length === 0 && forHa.length > 0 ? [] : [`${formatShortList(forGuests) || 'packages'} would disrupt running guests`]),
     ...(forHa.length === 0 ? [] : [`${formatShortList(forHa)} would restart the node's HA services`]),

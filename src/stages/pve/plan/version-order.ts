@@ -65,5 +65,5 @@ function listGuestTargets(nodePlan: NodePlan, all: readonly NodePlan[], cluster:
 function addOrderNote(nodePlan: NodePlan, helpers: readonly string[]): NodePlan {
   if (helpers.length === 0) return nodePlan;
   const note = `after ${formatList(helpers)}, whose present versions are too old for its guests`;
-  return { ...nodePlan, note: nodePlan.note === undefined ? note : `${nodePlan.note}; ${note}` };
+  return { ...nodePlan, afterNodes: helpers, note: nodePlan.note === undefined ? note : `${nodePlan.note}; ${note}` };
 }
