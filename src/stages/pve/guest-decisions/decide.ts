@@ -4,6 +4,7 @@ import type { DrainStep, MoveGuestsBackStep } from '../../../model/plan/step.ts'
 import { decideFirst, type GuestAction, type GuestDecision } from './actions.ts';
 import { decideAfterDrainOperation } from './after-drain-operation.ts';
 import { decideAfterReturnOperation } from './after-return-operation.ts';
+import { limitAttempts } from './attempt-limit.ts';
 import { decideDrainWindDown } from './drain-wind-down.ts';
 import { decideEvacuation } from './evacuate-node.ts';
 import { decideOperationResult } from './operation-result.ts';
@@ -19,6 +20,10 @@ export type GuestGoal =
   | PowerGoalPhase;
 
 export function decideGuestActions(goal: GuestGoal, situation: Situation): GuestDecision {
+  return limitAttempts(decideForGoal(goal, situation), situation);
+}
+
+function decideForGoal(goal: GuestGoal, situation: Situation): GuestDecision {
   switch (goal.goal) {
     case 'off-node':
       return (

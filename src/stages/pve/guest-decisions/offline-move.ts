@@ -84,8 +84,8 @@ function continueOfflineMove({ guest, phase }: GuestMidMove, cluster: ClusterSta
   // The guest is already down, so another target is tried before it is started on its old node.
   const last = listMovesOfGuest(situation.run, vmid).at(-1);
   const failures = listMigrationFailures(vmid, situation);
-  const mayRetry = last?.how === 'offline-migration' && last.end === 'stayed' && failures.length < situation.config.attempts.guest;
-  if (phase === 'start' && !mayRetry) return [startOperation(guest, 'start')];
+  const hasFailed = last?.how === 'offline-migration' && last.end === 'stayed';
+  if (hasFailed ? failures.length >= situation.config.attempts.guest : phase === 'start') return [startOperation(guest, 'start')];
   const choice = chooseDrainTarget(guest, cluster, situation);
   if ('node' in choice) return [startOperation(guest, 'offline-migration', choice.node)];
   const failure = { how: 'offline-migration', to: 'another node', why: choice.refused.join('; ') } as const;

@@ -45,7 +45,8 @@ function moveHome(guest: GuestFacts, home: string, circumstances: InterruptionCi
   const hasFailed = getAttempts(situation, vmid).fallbackReason !== undefined;
   const fallbackNode = hasFailed ? findOnlineFallbackNode(vmid, node, situation) : undefined;
   if (fallbackNode !== undefined) return [startOperation(guest, 'offline-migration', fallbackNode)];
-  if (phase === 'start' || autostart === 'over' || node === home) return [startOperation(guest, 'start')];
+  if (phase === 'start' || (phase === 'move' && hasFailed) || autostart === 'over' || node === home)
+    return [startOperation(guest, 'start')];
   const method = chooseEvacuationMethod(guest, cluster, config);
   // Someone has added the guest to HA since it left, so the HA manager has to move it.
   if (method === 'ha-manager') return [recordChange({ kind: 'ha-moved', ...identifyGuest(guest, home) })];

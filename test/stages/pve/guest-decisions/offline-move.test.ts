@@ -154,6 +154,11 @@ testDecisions([
     'start 101 pve1>pve1',
   ],
   [
+    'even if that attempt never ran',
+    { ...downOn('pve1', offlineMigration('never-ran')), attempts: { 101: failed('offline-migration pve3 x', 'offline-migration pve2 x') } },
+    'start 101 pve1>pve1',
+  ],
+  [
     'and if no node can take it',
     {
       ...downOn('pve1'),

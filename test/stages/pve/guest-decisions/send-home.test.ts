@@ -8,6 +8,7 @@ import {
   managed,
   movedAway,
   moveHome,
+  neverRan,
   notBack,
   offline,
   on,
@@ -137,6 +138,16 @@ testReturns([
   [
     'starts a guest where it is after a failed offline migration',
     { ...midMove, journal: [...halted, ...operated(4, 'offline-migration', 'pve2>pve1', failed)] },
+    'start 101 pve2',
+    waiting,
+  ],
+  [
+    'starts a guest where it is once its offline migration is given up, even if that never ran',
+    {
+      ...midMove,
+      journal: [...halted, ...operated(4, 'offline-migration', 'pve2>pve1', neverRan)],
+      attempts: { 101: { fallbackReason: 'no job' } },
+    },
     'start 101 pve2',
     waiting,
   ],
