@@ -98,10 +98,12 @@ export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
   readonly remedy?: string;
   /** The VMIDs of the guests that did not start on a patched node or migrate to it. Unlike `guestsDown`, a resume accepts nothing for them. */
   readonly failedGuests?: readonly number[];
+  /** The node on which `failedGuests` have failed, if that is not the node whose turn it is. */
+  readonly failedOn?: string;
 }
 
 export function toPauseReason(
-  { remedy: _remedy, failedGuests: _failedGuests, ...draft }: PauseReasonTemplate,
+  { remedy: _remedy, failedGuests: _failedGuests, failedOn: _failedOn, ...draft }: PauseReasonTemplate,
   retryCommand: string,
 ): PauseReason {
   return { ...draft, advice: typeof draft.advice === 'string' ? draft.advice : draft.advice(retryCommand) };

@@ -179,10 +179,12 @@ export function reportLostGuest(situation: Situation, vmid: number, reason: Paus
 function mergePauses(first: PauseError, second: PauseError): PauseError {
   const joined = (...texts: readonly string[]): string => [...new Set(texts)].join('; ');
   const getRemedy = ({ draft, reason }: PauseError): string => draft.remedy ?? reason.advice;
-  const failedGuests = [first, second].flatMap(({ draft }) => draft.failedGuests ?? []);
+  // A pause blames the updates of one node only.
+  const failedOn = [first, second].find(({ draft }) => draft.failedGuests !== undefined)?.draft.failedOn;
+  const failedGuests = [first, second].flatMap(({ draft }) => (draft.failedOn === failedOn ? (draft.failedGuests ?? []) : []));
   return new PauseError(first.code, {
     ...first.reason,
-    ...(failedGuests.length === 0 ? {} : { failedGuests }),
+    ...(failedGuests.length === 0 ? {} : { failedGuests, ...omitUndefined({ failedOn }) }),
     headline: joined(first.reason.headline, second.reason.headline),
     evidence: joined(first.reason.evidence, second.reason.evidence),
     advice: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).advice),

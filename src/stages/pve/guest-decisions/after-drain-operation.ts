@@ -6,7 +6,13 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { closeChange, identifyGuest, recordChange, rememberGuest, reportLostGuest, requestPause, type GuestAction } from './actions.ts';
 import { deriveGuestState, findGuestChange, isShutdownOperation } from './guest-state.ts';
-import { describeFailedStart, findNodeWhereStartFailed, findOnlineFallbackNode, listMigrationFailures } from './offline-move.ts';
+import {
+  describeFailedStart,
+  findNodeWhereStartFailed,
+  findOnlineFallbackNode,
+  hasFailedOnTarget,
+  listMigrationFailures,
+} from './offline-move.ts';
 import { findStorageServer, isWithinGracePeriod } from './open-shutdown.ts';
 import {
   formatLogHint,
@@ -82,12 +88,14 @@ function decideAfterFailedStart(
       ? `, or move it back to ${home} yourself (proxroll never migrates a guest to an older release)`
       : '';
   const remedy = `start it manually on ${from}${alternative}${formatLogHint(situation, vmid)}`;
+  const isTargetSuspect = hasFailedOnTarget(listMovesOfGuest(run, vmid), from);
   const headline = `${title} was shut down for a move and now fails to start`;
   return reportLostGuest(situation, vmid, {
     headline,
     evidence: describeFailedStart(vmid, from, why, situation),
     advice: `${remedy}; then: proxroll resume`,
     remedy,
+    ...(isTargetSuspect ? { failedGuests: [vmid], failedOn: from } : {}),
   });
 }
 

@@ -41,7 +41,7 @@ export function decideEvacuation(step: DrainStep, situation: Situation): GuestDe
   // The cluster keeps reporting the guests of a dead node, so the node itself is asked, and its silence is reported. With HA, the missing
   // maintenance mode shows that it has died.
   if (!getNodeOrThrow(listed.cluster, node).online && describePendingHaMaintenance(node, situation) === undefined) observed.boot(node);
-  const haFailure = findGuestAbandonedByHa(listed) ?? findHaContainerStuckStopped(step, situation);
+  const haFailure = findGuestAbandonedByHa(step, situation) ?? findHaContainerStuckStopped(step, situation);
   if (haFailure !== undefined) return { actions: [requestPause(situation, haFailure)] };
   const remaining = listGuestsBlockingDrain(step, situation);
   const cluster = observed.locatedCluster(node, listed.cluster, remaining);

@@ -28,14 +28,25 @@ export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: st
   });
 }
 
-/** Finds an HA guest that is down and that the HA manager will not start again, whether or not this run moved it. */
-export function findGuestAbandonedByHa({ guests, cluster }: ClusterWithGuests): PauseError | undefined {
+/** Lists the HA guests that are down and that the HA manager will not start again, whether or not this run moved them. */
+export function listGuestsAbandonedByHa({ guests, cluster }: ClusterWithGuests): readonly GuestFacts[] {
   const errors = new Set(listHaServices(cluster).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
-  const lost = guests.find((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
+  return guests.filter((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
+}
+
+/** If the guest has failed to start on another node during the drain, the pause casts doubt on that node. */
+export function findGuestAbandonedByHa({ id, node }: DrainStep, situation: Situation): PauseError | undefined {
+  const { guests, cluster } = situation.observed.cluster();
+  const [lost] = listGuestsAbandonedByHa({ guests, cluster });
   const failure = findFailedHaServices(cluster);
   if (lost === undefined || failure === undefined) return undefined;
   const headline = `${formatGuestTitle(lost)} is not running, and the HA manager has stopped trying to start it`;
-  return new PauseError('guest.lost', { headline, evidence: failure.evidence, advice: failure.advice });
+  const isTargetSuspect =
+    lost.node !== node &&
+    situation.run.nodesDone.some((done) => done.node === lost.node) &&
+    listFailedTasks(lost, id, situation, ['qmstart', 'vzstart']).some((task) => task.node === lost.node);
+  const blame = isTargetSuspect ? { failedGuests: [lost.vmid], failedOn: lost.node } : {};
+  return new PauseError('guest.lost', { headline, evidence: failure.evidence, advice: failure.advice, ...blame });
 }
 
 /** Lists the node's HA guests that are stopped although their requested state is `started`. */

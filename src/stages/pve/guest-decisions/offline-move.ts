@@ -170,3 +170,8 @@ export function findNodeWhereStartFailed(moves: readonly GuestMove[]): string | 
   const last = move?.operations.at(-1);
   return last?.how === 'start' && last.end === 'arrived' && last.to === move?.sourceNode ? move.failedTargets.at(-1) : undefined;
 }
+
+/** Returns whether the guest's last operation failed on a node to which it had moved, for a reason that may lie with that node. */
+export function hasFailedOnTarget(moves: readonly GuestMove[], node: string): boolean {
+  return findCurrentMove(moves)?.failedTargets.includes(node) === true && moves.at(-1)?.targetError !== undefined;
+}
