@@ -9,10 +9,10 @@ import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
-import { listHaServices } from '../discovery/ha-settled.ts';
+import { findFailedHaServices, listHaServices } from '../discovery/ha-settled.ts';
 import { findGuestChange } from './guest-state.ts';
 import { hasOwnHaMaintenance } from './ha-evacuation.ts';
-import { listFailedTasks } from './ha-failures.ts';
+import { listFailedTasks, listGuestsAbandonedByHa } from './ha-failures.ts';
 import { formatLogHint, getAttempts, type Situation } from './situation.ts';
 
 /** A guest that is not back on its node, because it failed to start there or to migrate there. */
@@ -123,6 +123,24 @@ export function listFailedReturnTasks(
   return listFailedTasks(guest, since, situation, types).filter(
     ({ startedAtS }) => !isBeforeRetryOfReturn(startedAtS * 1000, node, situation),
   );
+}
+
+/** The HA manager gives up on a guest that neither starts on its patched node nor can leave it, for example because it has got a uid there. */
+export function findHaStartFailureOnPatchedNode({ id, node }: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
+  if (id !== buildNodeStepId(node, 'return')) return undefined;
+  const { guests, cluster } = situation.observed.cluster();
+  const abandoned = findFailedHaServices(cluster);
+  const failures = listGuestsAbandonedByHa({ guests, cluster })
+    .flatMap((guest) => (guest.node === node ? (findHaFailure(guest, node, situation) ?? []) : []))
+    .filter(({ operation }) => operation === 'start');
+  if (abandoned === undefined || failures.length === 0) return undefined;
+  const [is, it] = failures.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  return new PauseError('guest.lost', {
+    headline: `${formatTitles(failures)} ${is} not running, and the HA manager has stopped trying to start ${it} on ${node}`,
+    evidence: [...failures.map(({ title, why }) => `${title}: ${why}`), abandoned.evidence].join('; '),
+    advice: abandoned.advice,
+    failedGuests: failures.map(({ vmid }) => vmid),
+  });
 }
 
 export function describeBlockingFailures(node: string, failures: readonly ReturnFailure[]): string {

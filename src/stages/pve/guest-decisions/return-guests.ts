@@ -34,7 +34,7 @@ import {
 import { buildStepResult, describePendingHaContainerStart, hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { recordStrandedHaGuests } from './ha-return.ts';
 import { findDuePhase } from './offline-move.ts';
-import { findNextNode, findReturnFailure } from './return-failures.ts';
+import { findHaStartFailureOnPatchedNode, findNextNode, findReturnFailure } from './return-failures.ts';
 import { deferMove, findNodeHold, findWindowHold, isHeldBack, startWhereItIs } from './return-hold.ts';
 import { findStoppingServer, listChangesToRevert, needsOnlyStart, reviewGuest, type AwayGuest } from './return-review.ts';
 import { sendHome } from './send-home.ts';
@@ -119,6 +119,8 @@ function watchHaSettling({ step, unsettled }: ReturnProgress, situation: Situati
   const haProgress = updateHaSettleProgress(unsettled, last, nowMs);
   if (haProgress !== last) return { actions: [{ kind: 'remember', update: { haProgress } }] };
   if (!unsettled.isPermanent && nowMs - last.sinceMs < minutesToMs(config.deadlines.maintenance + config.deadlines.guest)) return undefined;
+  const startFailure = unsettled.isPermanent ? findHaStartFailureOnPatchedNode(step, situation) : undefined;
+  if (startFailure !== undefined) return { actions: [requestPause(situation, startFailure)] };
   const headline = `HA services have not reached a stable state since ${step.node} left maintenance`;
   return {
     actions: [

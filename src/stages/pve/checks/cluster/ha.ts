@@ -157,11 +157,14 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   const toBlocker = (headline: string, advice: string): readonly FindingWithoutCheckName[] => [
     { severity: 'blocker', subject: sid, headline, evidence, advice },
   ];
-  if (state === 'error')
+  if (state === 'error') {
+    const timing =
+      context.config.rollback?.node === node ? '; if the update is the cause, start it only after the rollback has finished' : '';
     return toBlocker(
       `the HA manager could not start or move ${sid}`,
-      `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}`,
+      `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
     );
+  }
   if (state === 'fence' || state === 'recovery')
     return toBlocker(
       `the node of ${sid} has failed`,
