@@ -87,7 +87,7 @@ function decideAfterFailedStart(
     home !== undefined && isOnNewerRelease(from, home, cachedCluster)
       ? `, or move it back to ${home} yourself (proxroll never migrates a guest to an older release)`
       : '';
-  const remedy = `start it manually on ${from}${alternative}${formatLogHint(situation, vmid)}`;
+  const remedy = `find and fix the cause, then start it manually on ${from}${alternative}${formatLogHint(situation, vmid)}`;
   const isTargetSuspect = hasFailedOnTarget(listMovesOfGuest(run, vmid), from);
   const headline = `${title} was shut down for a move and now fails to start`;
   return reportLostGuest(situation, vmid, {

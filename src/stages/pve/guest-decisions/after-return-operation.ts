@@ -56,7 +56,7 @@ function decideAfterFailure(
     case 'lost': {
       if (findOnlineFallbackNode(vmid, from, situation) !== undefined)
         return [count, rememberGuest(vmid, { fallbackReason: `${from}: the guest failed to start on its original node: ${why}` })];
-      const remedy = `start it manually on ${from}`;
+      const remedy = `find and fix the cause, then start it manually on ${from}`;
       const headline = `${title} was stopped while moving back to its original node and now fails to start`;
       return [
         count,

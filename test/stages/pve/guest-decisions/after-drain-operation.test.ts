@@ -255,7 +255,7 @@ testResults([
     stayed(),
     'remember 101 failures=...',
     'remember 101 outcome={kind:lost}',
-    'pause guest.lost: vm 101 was shut down for a move and now fails to start | pve2: boom | start it manually on pve2; see pve1:/var/lib/proxroll/runs/r1/guest-101-3.log; then: proxroll resume',
+    'pause guest.lost: vm 101 was shut down for a move and now fails to start | pve2: boom | find and fix the cause, then start it manually on pve2; see pve1:/var/lib/proxroll/runs/r1/guest-101-3.log; then: proxroll resume',
   ],
   [
     'or runs an older release',
@@ -263,7 +263,7 @@ testResults([
     stayed(),
     'remember 101 failures=...',
     'remember 101 outcome={kind:lost}',
-    'pause guest.lost: vm 101 was shut down for a move and now fails to start | pve2: boom | start it manually on pve2, or move it back to pve1 yourself (proxroll never migrates a guest to an older release); then: proxroll resume',
+    'pause guest.lost: vm 101 was shut down for a move and now fails to start | pve2: boom | find and fix the cause, then start it manually on pve2, or move it back to pve1 yourself (proxroll never migrates a guest to an older release); then: proxroll resume',
   ],
   [
     'a guest that fails to start in place is lost',

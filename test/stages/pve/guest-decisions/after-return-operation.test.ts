@@ -141,8 +141,8 @@ test('says how to start a lost guest', () => {
   assert.deepEqual(action.update.pause?.draft, {
     headline: 'vm 101 was stopped while moving back to its original node and now fails to start',
     evidence: 'pve1: oops',
-    advice: 'start it manually on pve1, then: proxroll resume',
-    remedy: 'start it manually on pve1',
+    advice: 'find and fix the cause, then start it manually on pve1, then: proxroll resume',
+    remedy: 'find and fix the cause, then start it manually on pve1',
     failedGuests: [101],
   });
 });
