@@ -6,7 +6,8 @@
  * there. Without a new report, the node stays in maintenance, and its guests keep their HA protection on the other nodes.
  */
 import { isNodeFavouredByRule, listRulesOfService } from '../guests/ha-rules.ts';
-import type { HaFacts, HaServiceFacts } from './cluster-state.ts';
+import { getNodeOrThrow, type ClusterState, type HaFacts, type HaServiceFacts } from './cluster-state.ts';
+import { lacksUidSupport, supportsUids, withPendingPackages } from './node-versions.ts';
 
 export const lrmUnit = 'pve-ha-lrm';
 export const lrmDropInFolder = `/etc/systemd/system/${lrmUnit}.service.d`;
@@ -14,17 +15,27 @@ export const lrmDropInPath = `${lrmDropInFolder}/proxroll-maintenance.conf`;
 
 /** Returns whether the HA manager might restart a container to move it to the node, if it saw the node as online. */
 export function mayHaRestartContainerOn(node: string, ha: HaFacts): boolean {
-  if (ha.kind === 'unused') return false;
+  return listServicesDrawnTo(node, ha).some(({ sid }) => sid.startsWith('ct:'));
+}
+
+/** Returns whether a guest that arrives on the upgraded node gets a uid, with which another node would refuse it. */
+export function mayUidKeepGuestsOn(node: string, cluster: ClusterState): boolean {
+  return (
+    supportsUids(withPendingPackages(getNodeOrThrow(cluster, node))) &&
+    cluster.nodes.some((other) => other.name !== node && lacksUidSupport(other))
+  );
+}
+
+/** Lists the services that the HA manager might move to the node, if it saw the node as online. */
+export function listServicesDrawnTo(node: string, ha: HaFacts): readonly HaServiceFacts[] {
+  if (ha.kind === 'unused') return [];
   const { rules } = ha;
   const prefersNode = ({ sid }: HaServiceFacts): boolean =>
     rules?.known !== true ||
     listRulesOfService(sid, rules.value).some(
       (rule) => rule.kind === 'unsupported' || (rule.kind === 'node-affinity' && isNodeFavouredByRule(node, rule)),
     );
-  return ha.services.some(
-    (service) =>
-      service.sid.startsWith('ct:') && service.requested === 'started' && (service.maintenanceNode === node || prefersNode(service)),
-  );
+  return ha.services.filter((service) => service.requested === 'started' && (service.maintenanceNode === node || prefersNode(service)));
 }
 
 /** Returns whether the node cannot be drained without its LRM, which has to confirm a new maintenance and to move services away. */

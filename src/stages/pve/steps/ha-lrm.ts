@@ -1,7 +1,7 @@
 /** Keeps the HA manager from moving guests onto a drained node. `model/cluster/ha-lrm.ts` explains why the node's LRM must not start. */
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepHandler } from '../../../engine/steps/step-handler.ts';
-import { isLrmNeededForDrain, mayHaRestartContainerOn } from '../../../model/cluster/ha-lrm.ts';
+import { isLrmNeededForDrain, listServicesDrawnTo, mayHaRestartContainerOn, mayUidKeepGuestsOn } from '../../../model/cluster/ha-lrm.ts';
 import { buildNodeStepId, type DisableHaMaintenanceStep, type DrainStep } from '../../../model/plan/step.ts';
 import { isLrmBlocked } from '../../../model/run/temporary-change.ts';
 import { blockLrmStart, unblockAndStartLrm } from '../clients/ha-lrm.ts';
@@ -48,23 +48,24 @@ async function unblockLrmIfNeeded(node: string, context: RunContext): Promise<vo
   if (isLrmNeededForDrain(node, ha)) await unblockLrm(node, context);
 }
 
-/** A patch run leaves the LRM alone if only VMs could return early, because they keep running while they move. */
+/** A patch run leaves the LRM alone if only VMs could return early, because they keep running while they move, and can leave again. */
 async function blockLrmIfNeeded(node: string, context: RunContext): Promise<void> {
   const { temporaryChanges, manualNode } = context.state();
   if (!temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return;
   // A change that is already in the journal is made again, because the process that journaled it may not have got that far.
   if (!isLrmBlocked(node, temporaryChanges)) {
-    if (node !== manualNode && !(await mayHaRestartGuest(node, context))) return;
+    if (node !== manualNode && !(await mayEarlyReturnDoHarm(node, context))) return;
     await context.record({ type: 'change.made', change: { kind: 'lrm-blocked', node } });
   }
   await blockLrmStart(getHostShell(context, node), node);
 }
 
-async function mayHaRestartGuest(node: string, context: RunContext): Promise<boolean> {
+async function mayEarlyReturnDoHarm(node: string, context: RunContext): Promise<boolean> {
   // A guest that the run has shut down is handed back to HA once the node is online. If that does not last, HA moves the guest away.
   if (context.state().temporaryChanges.some((change) => change.kind === 'ha-stopped' && change.home === node)) return true;
   const { guests } = context.getClusterState();
-  if (guests.known && !guests.value.some((guest) => guest.kind === 'lxc' && guest.ha !== undefined)) return false;
+  const givesUids = mayUidKeepGuestsOn(node, context.getClusterState());
+  if (guests.known && !guests.value.some((guest) => (givesUids || guest.kind === 'lxc') && guest.ha !== undefined)) return false;
   const { ha } = (await refreshClusterState(context)).cluster;
-  return !ha.known || mayHaRestartContainerOn(node, ha.value);
+  return !ha.known || mayHaRestartContainerOn(node, ha.value) || (givesUids && listServicesDrawnTo(node, ha.value).length > 0);
 }
