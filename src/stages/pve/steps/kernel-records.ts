@@ -88,14 +88,24 @@ export function noteBootAfterReboot(node: string, bootId: string, { perRun }: Ru
 /** Records that the node has finished its turn, on its new kernel or on another one. */
 export async function recordEndOfKernelTrial(node: string, context: RunContext): Promise<void> {
   const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
-  if (reboot?.status !== 'done') return;
+  const kernel = reboot?.status === 'done' ? reboot.kernel : findNewKernelInUse(node, context);
+  if (reboot?.status !== 'done' && kernel === undefined) return;
   const { host } = getNodeOrThrow(context.getClusterState(), node);
   const bootId = context.perRun.bootIdsAfterReboot?.get(node) ?? (host.answered ? valueOrDefault(host.facts.bootId, '') : '');
   await changeRecordOfRun(node, context, (record) => {
     const failure = record.failure?.cause === 'unhealthy' ? undefined : record.failure;
-    if (reboot.kernel === record.kernel) return { ...addAcceptances(record, context), stage: 'verified', bootId, failure };
-    return { ...record, failure: { cause: 'fell-back', detail: `it came back on kernel ${reboot.kernel ?? 'unknown'}` } };
+    if (kernel === record.kernel) return { ...addAcceptances(record, context), stage: 'verified', bootId, failure };
+    return { ...record, failure: { cause: 'fell-back', detail: `it came back on kernel ${kernel ?? 'unknown'}` } };
   });
+}
+
+/** A power failure after the upgrade may have booted the new kernel, so that the run had no reason to reboot. */
+function findNewKernelInUse(node: string, context: RunContext): string | undefined {
+  const cluster = context.getClusterState();
+  const { host } = getNodeOrThrow(cluster, node);
+  const running = host.answered && host.facts.kernel.known ? host.facts.kernel.value.running : undefined;
+  const { run } = context.state();
+  return listKernelRecords(cluster).find((record) => record.node === node && record.run === run && record.kernel === running)?.kernel;
 }
 
 /** Keeps what the administrator has accepted on a node in this run, so that later runs do not hold it against the kernel. */

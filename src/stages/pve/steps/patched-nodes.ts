@@ -52,7 +52,7 @@ function listPatchedNodes(known: Partial<Pick<ClusterState, 'updateTrials' | 'no
     const reboot = steps.get(buildNodeStepId(node, 'reboot'));
     const kernel = reboot?.status === 'done' ? reboot.kernel : undefined;
     const records = listKernelRecords(known).filter((other) => other.node === node && other.run === run);
-    const record = records.find((other) => other.kernel === kernel);
+    const record = records.find((other) => other.kernel === kernel || other.stage === 'verified');
     const host = (known.nodes ?? context.getClusterState().nodes).find(({ name }) => name === node)?.host;
     const running = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.running : undefined;
     const newKernel = record ?? records.find((other) => other.kernel === running);
