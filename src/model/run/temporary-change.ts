@@ -105,7 +105,11 @@ export type TemporaryChange =
   /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
   /** The guest was stopped through the HA manager. `requested` is its previous HA state. */
-  | (GuestChangeBase<'ha-stopped'> & { readonly requested: string })
+  | (GuestChangeBase<'ha-stopped'> & {
+      readonly requested: string;
+      /** True while the HA manager only ignores the guest, because the node's update needs no shutdown. */
+      readonly keepsRunning?: true;
+    })
   /** The HA manager moved the guest and will not move it back, because failback is disabled or the run requested the move. */
   | GuestChangeBase<'ha-moved'>
   /**
@@ -264,8 +268,11 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: formatStartCommand,
   },
   'ha-stopped': {
-    name: ({ title, home }) => `${title} stopped on ${home}`,
-    text: ({ title, home }) => `${title} is stopped on ${home}, and the HA manager will not start it`,
+    name: ({ title, home, keepsRunning }) => `${title} ${keepsRunning === true ? 'ignored by HA' : 'stopped'} on ${home}`,
+    text: ({ title, home, keepsRunning }) =>
+      keepsRunning === true
+        ? `${title} was left running on ${home}, and the HA manager ignores it`
+        : `${title} is stopped on ${home}, and the HA manager will not start it`,
     byHand: (change) => `ha-manager set ${getServiceId(change)} --state ${change.requested}`,
   },
   closed: {

@@ -149,6 +149,10 @@ function getHome({ vmid, node }: GuestFacts, { run }: Situation): string {
 /** @param forNode - The other node whose reboot requires the shutdown, if there is one. */
 function recordShutdown(guest: GuestFacts, home: string, { run }: Situation, forNode?: string): readonly GuestAction[] {
   const change = findGuestChange(run, guest.vmid);
+  if (change?.kind === 'ha-stopped' && change.keepsRunning === true && change.home === home) {
+    const { keepsRunning: _keepsRunning, ...stopped } = change;
+    return [recordChange(stopped)];
+  }
   if ((change?.kind === 'guest-stopped' || change?.kind === 'ha-stopped') && change.home === home) return [];
   return [recordChange({ kind: 'guest-stopped', ...identifyGuest(guest, home), ...omitUndefined({ onBehalfOf: forNode }) })];
 }

@@ -257,12 +257,14 @@ async function assertNoHaGuestIsStarting(node: string, context: RunContext): Pro
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
   const policies = Object.values(context.runtime.config.guests.policy);
   if (!policies.includes('shutdown') && !policies.includes('migrate-or-shutdown')) return;
+  const drain = context.state().steps.get(buildNodeStepId(node, 'drain'))?.step;
+  const keepsRunning = drain?.kind === 'drain' && drain.onlyHa === true ? ({ keepsRunning: true } as const) : {};
   const { cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !mayGuestBeRunning(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'ha-stop') continue;
     const { requested } = guest.ha;
-    const change = { kind: 'ha-stopped', ...identifyGuest(guest, node), requested } as const;
+    const change = { kind: 'ha-stopped', ...identifyGuest(guest, node), requested, ...keepsRunning } as const;
     await context.record({ type: 'change.made', change });
     await requestHaServiceStateChange(getLocalShell(context), getHaServiceId(guest), 'ignored');
   }
