@@ -132,3 +132,11 @@ test('the fix of a container under HA is reported once, because it waits for the
   await program.runs();
   assert.equal(listWarnings().length, 1);
 });
+
+test('the plan and the summary count the guests that leave for a reboot that only a fix needs', async () => {
+  const { show, listReboots } = await createProgram('restart_for_fixes: all', [library], [], { ha: { state: 'started' } });
+  assert.match(await show('plan'), /moves 2 guests, .* moved with a short restart: ct 120 \(web\), ct 121 \(db\)/);
+  await show('run --yes');
+  assert.deepEqual(listReboots(), ['pve2']);
+  assert.match(await show('status'), /2 of 2 guests moved/);
+});

@@ -68,7 +68,10 @@ export function markGuestsToPatchBeforeNodes(
   machines: readonly PlannedMachine[],
   { nodePlans }: Pick<Plan, 'nodePlans'>,
 ): readonly MachinePlan[] {
-  const methods = new Map(nodePlans.flatMap(({ guests }) => guests.map(({ vmid, method }) => [vmid, method] as const)));
+  // A node that is not drained before its upgrade may turn out to restart no guest.
+  const methods = new Map(
+    nodePlans.filter(({ drained }) => drained).flatMap(({ guests }) => guests.map(({ vmid, method }) => [vmid, method] as const)),
+  );
   const scheduled = machines.map((machine) => schedule(machine, methods));
   const notes = new Map<MachinePlan, string>();
   for (const stage of new Set(scheduled.map((machinePlan) => machinePlan.stage))) {

@@ -196,8 +196,10 @@ export function buildNodePlan(
   // here, so that a Ceph failover does not change the plan.
   const cephSteps = [...cephRestarts.steps].sort((a, b) => compareNamesIgnoringCase(a.id, b.id));
   const steps = [...scheduleGuestShutdown(planned, name, set, cluster, config), ...cephSteps];
+  // A reboot that is in doubt drains the node after its upgrade. With `when-rebooting`, approvals depend on the list being empty.
+  const leavingScope = config.drain === 'when-rebooting' ? scope : getDrainScope(steps);
   const leaving = listActiveGuests(cluster, name)
-    .filter((guest) => isGuestInDrainScope(guest, scope, cluster, config))
+    .filter((guest) => isGuestInDrainScope(guest, leavingScope, cluster, config))
     .map((guest) => planGuestEvacuation(guest, cluster, config));
   // Guests with a shutdown policy keep running if the node does not reboot.
   const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
