@@ -68,3 +68,13 @@ test('blocks an HA guest that its rules would draw back before HA maintenance, i
   });
   assert.match(await show('check'), /the HA manager could move vm 103 \(mail\) from pve3 .*pve1: it was started as .*--state ignored/);
 });
+
+test('does not plan a move for an HA guest that no other node can take', async () => {
+  const { show } = await createProgram({
+    nodes: { pve1: old, pve2: old, pve3: upgraded },
+    guests: { 103: { kind: 'qemu', name: 'mail', on: 'pve3', ha: { state: 'started' } } },
+  });
+  const plan = await show('plan pve3');
+  assert.match(plan, /cannot move: vm 103 \(mail\)/);
+  assert.doesNotMatch(plan, /moves 1 guest/);
+});

@@ -70,6 +70,7 @@ const evacuation = object<Item<NodePlan['guests']>>({
   method: [oneOf(...evacuationMethods), 'How the guest is taken off the node.', { formerly: 'way' }],
   policy: [optional(oneOf('migrate-or-shutdown')), 'Present if proxroll has chosen between a migration and a shutdown.'],
   cannotMove: [optional(text), 'Why that choice is a shutdown.'],
+  lacksHaTarget: [flag, 'True if the HA manager would have to move the guest, but no other node can take it.'],
   restarts: [flag, 'True if that restarts the guest.'],
   memoryBytes: [optional(number), "The guest's memory."],
 });

@@ -127,6 +127,8 @@ export interface GuestEvacuation {
   readonly policy?: 'migrate-or-shutdown';
   /** Why that choice is a shutdown. */
   readonly cannotMove?: string;
+  /** True if the HA manager would have to move the guest, but no other node can take it. */
+  readonly lacksHaTarget?: true;
   /** True if the guest is restarted. Plans saved by proxroll 0.1.0 do not have this field. */
   readonly restarts?: true;
   readonly memoryBytes?: number;

@@ -166,13 +166,14 @@ function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number
   ]);
 }
 
-/** Lists the guests that proxroll would have to migrate but has found no target for. The preflight checks report why. */
+/** Lists the guests that would have to migrate but have no target. The preflight checks report why. */
 function listUnmovableGuests({ guests, out }: NodePlan, nodePlans: readonly NodePlan[]): readonly GuestEvacuation[] {
   if (out === undefined) return [];
   const moved = new Set(nodePlans.flatMap((nodePlan) => (nodePlan.out ?? []).map(({ title }) => title)));
   return guests.filter(
-    ({ title, method, memoryBytes }) =>
-      evacuationNeedsTargetNode(method) && method !== 'ha-manager' && memoryBytes !== undefined && !moved.has(title),
+    ({ title, method, memoryBytes, lacksHaTarget }) =>
+      lacksHaTarget === true ||
+      (evacuationNeedsTargetNode(method) && method !== 'ha-manager' && memoryBytes !== undefined && !moved.has(title)),
   );
 }
 

@@ -4,6 +4,9 @@
  */
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
+import { createCompatibilityCheck } from '../../../model/guests/migration-obstacles.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { getMigrationOptions } from '../placement/targets.ts';
 import { searchGuestMoves, type GuestMoveSearchResult } from '../placement/move-search.ts';
 import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/solver/bounds.ts';
 import type { PlacementMove } from '../placement/solver/problem.ts';
@@ -96,9 +99,27 @@ export function addGuestMovesToPlans(
       // The solver also moves the guests on that an earlier turn has left on the node, but those outside HA stay during a drain of HA guests.
       const stays = ({ guest, from }: PlacementMove) =>
         from === turn.node && problem.guests[guest]?.mover === 'us' && getDrainScope(nodePlan.steps) === 'ha';
-      return { ...nodePlan, out: toPlannedMoves(turn.out.filter((move) => !stays(move))), back: toPlannedMoves(turn.back) };
+      const out = toPlannedMoves(turn.out.filter((move) => !stays(move)));
+      return markHaGuestsWithoutTarget({ ...nodePlan, out, back: toPlannedMoves(turn.back) }, cluster, config);
     });
   return { nodePlans: ordered, moves };
+}
+
+/** The solver also leaves out HA guests that have a suitable target, if the HA manager could pick another one. */
+function markHaGuestsWithoutTarget(nodePlan: NodePlan, cluster: ClusterState, config: Config): NodePlan {
+  const { node, out = [] } = nodePlan;
+  const lacksTarget = (vmid: number): boolean => {
+    const guest = listActiveGuests(cluster, node).find((candidate) => candidate.vmid === vmid);
+    if (guest === undefined) return false;
+    const findObstacles = createCompatibilityCheck(guest, cluster, getMigrationOptions(guest, cluster, config));
+    return cluster.nodes.every((target) => target.name === node || findObstacles(target).length > 0);
+  };
+  const guests = nodePlan.guests.map((guest) =>
+    guest.method === 'ha-manager' && !out.some(({ vmid }) => vmid === guest.vmid) && lacksTarget(guest.vmid)
+      ? { ...guest, lacksHaTarget: true as const }
+      : guest,
+  );
+  return { ...nodePlan, guests };
 }
 
 function summarizeMoves({ problem, guests, solution }: GuestMoveSearchResult): MigrationPlanSummary {
