@@ -10,7 +10,11 @@ const old = { pending: packageSets['release-9.3'] ?? [], newKernel };
 
 async function runUntilPause(ha: { readonly ha?: { readonly state: 'started' } }): Promise<SimulatedProgram> {
   const program = await SimulatedProgram.make({
-    world: { ...threeNodeWorld, nodes: { pve1: old, pve2: old, pve3: old }, guests: { 110: { kind: 'lxc', on: 'pve1', ...ha } } },
+    world: {
+      ...threeNodeWorld,
+      nodes: { pve1: old, pve2: old, pve3: old },
+      guests: { 110: { kind: 'lxc', on: 'pve1', ...ha } },
+    },
     ownNode: 'pve1',
     config: 'deadlines: { drain: 5 }',
   });
@@ -34,4 +38,12 @@ test('offers the rollback of the node on which a container does not start, and t
 
 test('offers the rollback of the node on which the HA manager has given up on a container', async () => {
   await runUntilPause({ ha: { state: 'started' } });
+});
+
+test('a cancellation says where the container is down, and how to start it', async () => {
+  const program = await runUntilPause({});
+  const { node } = program.world.guest(110);
+  await program.calls(['cancel']);
+  await program.ends();
+  assert.match(program.log, new RegExp(`run cancelled.*ct 110 \\S+ of pve1 is down on ${node} .*on ${node}: pct start 110`));
 });

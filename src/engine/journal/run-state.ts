@@ -226,6 +226,16 @@ export function shouldReplanWithNewPackages({ paused, approved }: Pick<RunState,
   return paused?.code === 'window.closed' && approved === undefined;
 }
 
+/** Returns the node on which a moved guest has failed to start, if nothing has happened to it since. */
+export function findNodeOfFailedStart(
+  { kind, vmid, home }: TemporaryGuestChange,
+  { guests }: Pick<RunState, 'guests'>,
+): string | undefined {
+  const last = guests.filter((move) => move.vmid === vmid).at(-1);
+  if (last?.how !== 'start' || last.end !== 'stayed' || last.down === true) return undefined;
+  return kind === 'guest-moved' || (kind === 'guest-stopped' && last.from !== home) ? last.from : undefined;
+}
+
 export function isRunOver(state: RunState): boolean {
   return state.phase === 'finished' || state.phase === 'abandoned';
 }

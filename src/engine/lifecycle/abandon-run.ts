@@ -2,9 +2,9 @@
 import { runQuery } from '../../clients/core/query.ts';
 import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { formatUnrevertedChange } from '../../model/run/temporary-change.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { finishCancelledTurns } from '../machines/cancelled-turns.ts';
+import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
 import { catchTransientError } from '../steps/transient-errors.ts';
@@ -94,7 +94,7 @@ async function recordEndOfRun(
   for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });
   await context.record({
     type: 'run.abandoned',
-    outstanding: context.state().temporaryChanges.map(formatUnrevertedChange),
+    outstanding: formatUnrevertedChanges(context.state().temporaryChanges, context.state()),
     ...(unfinished.length === 0 ? {} : { unfinished }),
     ...(unhealthy.length === 0 ? {} : { unhealthy }),
     ...cause,

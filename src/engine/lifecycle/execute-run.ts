@@ -7,11 +7,11 @@ import type { RunTrigger } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
-import { formatUnrevertedChange } from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { HostRegistry } from '../host-registry.ts';
+import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import { getLocalShell, createRunContext, type RunContext, type RunEventListener } from '../run-context.ts';
 import { clearControlRequest, ProcessStoppedError, CancelRequestedError, readPauseOrCancelRequestUser } from './control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
@@ -229,7 +229,7 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
     return { kind: 'abandoned', state: context.state() };
   } catch (error) {
     if (!(error instanceof ProcessStoppedError)) throw error;
-    const cluster = `still in place: ${context.state().temporaryChanges.map(formatUnrevertedChange).join('; ')}`;
+    const cluster = `still in place: ${formatUnrevertedChanges(context.state().temporaryChanges, context.state()).join('; ')}`;
     await context.record({
       type: 'run.paused',
       code: 'asked',

@@ -1,7 +1,8 @@
 /** Reverts temporary changes when a run pauses or ends early. */
-import { formatUnrevertedChange, isAwaitingOfflineServer, type TemporaryChange } from '../../model/run/temporary-change.ts';
+import { isAwaitingOfflineServer, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
+import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import type { RunContext } from '../run-context.ts';
 import { ProcessStoppedError, ignoringCancellation, ignoringControlRequests } from './control-requests.ts';
 import { executeStep } from '../steps/execute-step.ts';
@@ -52,7 +53,7 @@ export async function executeRevertSteps(
         advice:
           remaining.length === 0
             ? 'its temporary changes are undone'
-            : `still in place: ${remaining.map(formatUnrevertedChange).join('; ')}`,
+            : `still in place: ${formatUnrevertedChanges(remaining, context.state()).join('; ')}`,
       });
     }
   }

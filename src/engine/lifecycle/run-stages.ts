@@ -6,7 +6,6 @@ import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.t
 import {
   isChangeForNonNodeMachine,
   getTemporaryChangeId,
-  formatUnrevertedChange,
   type TemporaryChange,
   isReportedAsStopping,
 } from '../../model/run/temporary-change.ts';
@@ -22,6 +21,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { creditRestartByNodes, markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
 import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
+import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import type { RunContext } from '../run-context.ts';
 import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machines/machine-turns.ts';
 import { hasInstalledPackages } from '../machines/turn-progress.ts';
@@ -314,7 +314,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
   return {
     patched: nodesDone.filter((done) => wasPatched(done) && !wasOnlyWorkLeftUndone(done, context.state())).map((done) => done.node),
     left: [
-      ...temporaryChanges.map(formatUnrevertedChange),
+      ...formatUnrevertedChanges(temporaryChanges, context.state()),
       ...listSkippedMachines(context.state())
         .filter((entry) => !isSkippedAsUpToDate(entry) && entry.awaitsNextRestart !== true)
         .map((entry) => `${entry.subject}: ${entry.why}`),

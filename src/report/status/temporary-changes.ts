@@ -10,7 +10,7 @@ import {
   type TemporaryGuestChange,
   type TemporaryChange,
 } from '../../model/run/temporary-change.ts';
-import { findLastHaTarget, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
+import { findLastHaTarget, findNodeOfFailedStart, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 
@@ -42,7 +42,7 @@ export function getTemporaryChangeStatus(
           ? defaults.byHand
           : `no action is needed while the guest is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
     };
-  if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
+  if (move !== undefined && (change.kind === 'guest-moved' ? isStoppedAfterMove(move) : findNodeOfFailedStart(change, state) !== undefined))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
   const observed = change.kind === 'ha-moved' ? findLastHaTarget(state, vmid) : undefined;
   return observed === undefined ? defaults : { ...defaults, what: `${title} was moved from ${home} to ${observed} by the HA manager` };
