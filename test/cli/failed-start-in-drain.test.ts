@@ -13,7 +13,7 @@ async function runUntilPause(ha: { readonly ha?: { readonly state: 'started' } }
     world: {
       ...threeNodeWorld,
       nodes: { pve1: old, pve2: old, pve3: old },
-      guests: { 110: { kind: 'lxc', on: 'pve1', ...ha } },
+      guests: { 110: { kind: 'lxc', on: 'pve1', onBoot: false, ...ha } },
     },
     ownNode: 'pve1',
     config: 'deadlines: { drain: 5 }',

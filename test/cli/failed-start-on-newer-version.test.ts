@@ -10,7 +10,11 @@ const old = { pending: packageSets['release-9.3'] ?? [], newKernel };
 
 test('pauses at once for a container that neither starts on its patched node nor can go back, and the rollback starts it', async () => {
   const program = await SimulatedProgram.make({
-    world: { ...threeNodeWorld, nodes: { pve1: old, pve2: old, pve3: old }, guests: { 113: { kind: 'lxc', name: 'media', on: 'pve3' } } },
+    world: {
+      ...threeNodeWorld,
+      nodes: { pve1: old, pve2: old, pve3: old },
+      guests: { 113: { kind: 'lxc', name: 'media', on: 'pve3', onBoot: false } },
+    },
     ownNode: 'pve1',
     config: 'deadlines: { drain: 5 }',
   });
@@ -22,7 +26,8 @@ test('pauses at once for a container that neither starts on its patched node nor
   assert.match(status, /it cannot go back to pve\d: it has a uid/);
   assert.match(status, /proxroll rollback pve3/);
   assert.match((await program.calls(['changes'])).out, /ct 113 \(media\) of pve3 is down on pve3/);
-  await program.calls(['rollback', 'pve3', '--yes']);
+  const { out } = await program.calls(['rollback', 'pve3', '--yes']);
+  assert.doesNotMatch(out.replaceAll(/\s+/g, ' '), /cannot move|goes no further|undone: ct 113/);
   await program.ends();
   assert.deepEqual([container.status, container.node], ['running', 'pve3']);
 });

@@ -1,16 +1,17 @@
 /** Decides which temporary changes an unfinished run leaves to the rollback that replaces it. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Rollback } from '../../model/run/rollback.ts';
-import type { TemporaryChange } from '../../model/run/temporary-change.ts';
-import type { GuestMove, RunState } from '../journal/run-state.ts';
+import type { TemporaryChange, TemporaryGuestChange } from '../../model/run/temporary-change.ts';
+import { findNodeOfFailedStart, type GuestMove, type RunState } from '../journal/run-state.ts';
 
-type ReplacedRunState = Pick<RunState, 'temporaryChanges' | 'guests'>;
+type ReplacedRunState = Pick<RunState, 'temporaryChanges' | 'guests' | 'paused'>;
 
 /**
  * Lists the changes that keep the node out of service. Reverting them would move its guests onto the bad version or start them there, only
  * to move or stop them again. A guest that may be in the middle of a move or a shutdown stays with the run whose journal knows how to
  * restore it.
  */
-export function listChangesToHandOver(
+function listChangesKeepingNodeOut(
   { temporaryChanges, guests }: ReplacedRunState,
   { node, kind }: Pick<Rollback, 'node' | 'kind'>,
 ): readonly TemporaryChange[] {
@@ -48,12 +49,33 @@ export function listChangesToHandOver(
   });
 }
 
+/**
+ * Lists the changes that the rollback begins with. A moved guest that the run has given up starting on the node is now a stopped guest of
+ * that node, because only the rollback can make it start.
+ */
+export function listChangesToHandOver(run: ReplacedRunState, rollback: Pick<Rollback, 'node' | 'kind'>): readonly TemporaryChange[] {
+  const kept = listChangesKeepingNodeOut(run, rollback);
+  const lost = listLostGuests(run, rollback.node).filter((change) => !kept.includes(change));
+  return [
+    ...kept,
+    ...lost.map(
+      ({ vmid, guest, title, uid }) =>
+        ({ kind: 'guest-stopped', vmid, guest, title, home: rollback.node, ...omitUndefined({ uid }) }) as const,
+    ),
+  ];
+}
+
+function listLostGuests(run: ReplacedRunState, node: string): readonly TemporaryGuestChange[] {
+  if (run.paused?.code !== 'guest.lost') return [];
+  return run.temporaryChanges.flatMap((change) => ('vmid' in change && findNodeOfFailedStart(change, run) === node ? [change] : []));
+}
+
 /** Lists the changes that the replaced run reverts itself, before the rollback begins. */
 export function listChangesToRevertAtHandover(
   run: ReplacedRunState,
   rollback: Pick<Rollback, 'node' | 'kind'>,
 ): readonly TemporaryChange[] {
-  const handedOver = listChangesToHandOver(run, rollback);
+  const handedOver = [...listChangesKeepingNodeOut(run, rollback), ...listLostGuests(run, rollback.node)];
   return run.temporaryChanges.filter((change) => !handedOver.includes(change));
 }
 
