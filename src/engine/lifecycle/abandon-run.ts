@@ -4,6 +4,7 @@ import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '.
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { finishCancelledTurns } from '../machines/cancelled-turns.ts';
+import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
@@ -39,8 +40,11 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   const by = await readPauseOrCancelRequestUser(store);
   const refused = refusal ?? (await readRefusalReason(store));
   await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  const { nodes } = context.runtime.stages;
-  await windDownRun(() => executeRevertSteps(nodes.planRevertSteps(context.state().temporaryChanges), context, 'stop'), context);
+  const revertChanges = async (): Promise<void> => {
+    await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().temporaryChanges), context, 'stop');
+    await executeRevertSteps(planLateLrmStarts(context.state().temporaryChanges, context), context, 'stop');
+  };
+  await windDownRun(revertChanges, context);
   await recordEndOfRun(await checkHealthAfterCancellation(context), omitUndefined({ by, refused }), context);
   await clearControlRequest(store);
 }
@@ -60,10 +64,30 @@ export async function endRunForRollback({ rollback, plan, by }: RollbackHandover
   for (const step of rejections) await executeStep(step, context);
   // To its own steps, the run looks cancelled, which keeps them from making another attempt.
   const ending: RunContext = { ...context, readControlRequest: () => Promise.resolve('stop') };
-  await windDownRun(() => executeRevertSteps(planRevertStepsAtHandover(rollback, context), context, 'stop-or-pause'), ending);
+  const revertChanges = async (): Promise<void> => {
+    await executeRevertSteps(planRevertStepsAtHandover(rollback, context), context, 'stop-or-pause');
+    await executeRevertSteps(
+      planLateLrmStarts(listChangesToRevertAtHandover(context.state(), rollback), context),
+      context,
+      'stop-or-pause',
+    );
+  };
+  await windDownRun(revertChanges, ending);
   await throwIfPauseOrCancelRequested(`the rollback of ${node} has only rejected the bad version`, context);
   // The health of the machines is not checked, because the rollback is about to repair the damage.
   await recordEndOfRun([], { ...omitUndefined({ by }), handedOver: node }, ending);
+}
+
+/** The LRM of a node that was offline when its HA maintenance ended is still blocked. The node may have come back since. */
+function planLateLrmStarts(changes: readonly TemporaryChange[], context: RunContext): readonly Step[] {
+  const online = context.getClusterState().nodes.filter((node) => node.online);
+  const blocks = changes.filter(
+    (change) =>
+      change.kind === 'lrm-blocked' &&
+      online.some(({ name }) => name === change.node) &&
+      !changes.some((other) => other.kind === 'ha-maintenance' && other.node === change.node),
+  );
+  return context.runtime.stages.nodes.planRevertSteps(blocks);
 }
 
 /** Finishes the interrupted turns, reverts temporary changes, and journals how far each unfinished step got. */
