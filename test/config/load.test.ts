@@ -197,7 +197,9 @@ machines:
   [
     'a policy that is none',
     'guests:\n  by_vmid:\n    101: stop\n',
-    ['/c.yaml:3:10: guests.by_vmid.101 must be one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block, not "stop"'],
+    [
+      '/c.yaml:3:10: guests.by_vmid.101 must be one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block, not "stop"',
+    ],
   ],
   [
     'keys that are indented below a value',
