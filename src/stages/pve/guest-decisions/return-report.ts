@@ -8,6 +8,7 @@ import { formatRevertCommand, isReportedAsStopping, type TemporaryGuestChange } 
 import { findUnsettledHaState } from '../discovery/ha-settled.ts';
 import type { GuestAction, WaitingOutcome } from './actions.ts';
 import { buildStepResult } from './ha-evacuation.ts';
+import { findReturnFailure } from './return-failures.ts';
 import { listChangesToRevert } from './return-review.ts';
 import { formatLogHint, getAttempts, type Situation } from './situation.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
@@ -76,5 +77,8 @@ export function assessReturn(step: MoveGuestsBackStep, settled: StepProbeResult 
   if (titles.length > 0) return { yes: false, evidence: `not back yet: ${titles.join(', ')}`, again: true };
   if (settled !== undefined) return settled;
   const unsettled = findUnsettledHaState(step.node, situation.observed.cluster().cluster);
-  return unsettled === undefined ? buildStepResult(step.node, situation) : { yes: false, evidence: unsettled.evidence, again: true };
+  if (unsettled !== undefined) return { yes: false, evidence: unsettled.evidence, again: true };
+  // The HA manager may have given up on its guests while the run was paused or killed. The step must then run again, and pause.
+  const failure = findReturnFailure(step, situation);
+  return failure === undefined ? buildStepResult(step.node, situation) : { yes: false, evidence: failure.reason.headline, again: true };
 }
