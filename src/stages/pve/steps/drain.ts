@@ -42,10 +42,11 @@ export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
     // Discard the result of any earlier drain of this node by the same process.
     getMigrationResultsByStep(context).delete(step.id);
-    // The cached cluster state may be outdated after a resume.
-    if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
+    // The cached cluster state may be outdated after a resume, or after a query to a node that has just gone down.
+    const isOutdated = context.getClusterStateAgeMs() > maxStateAgeMs;
+    if (isOutdated) await context.refreshClusterState();
     const goal = { goal: 'off-node', step } as const;
-    const session = createDrainSession(step, context);
+    const session = createDrainSession(step, isOutdated, context);
     // The guest decisions ask for requests, the window and the alerts again after this wait.
     if (step.sparesStopped !== true) await announceReboot(step.node, 'shutdown', context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
@@ -92,11 +93,11 @@ function toDrainStep(step: StopGuestsStep): DrainStep {
 }
 
 /** A node's turn has not begun while its drain waits for its first guest, for example during a backup or a hook. */
-function createRecheck({ id, node }: DrainStep, context: RunContext): () => Promise<boolean> {
+function createRecheck({ id, node }: DrainStep, areChecksOutdated: boolean, context: RunContext): () => Promise<boolean> {
   const { clock } = context.runtime.ports;
   // The checks before an interrupted drain were made by an earlier process.
   const wasInterrupted = context.state().steps.get(id)?.firstAtMs !== undefined;
-  let checkedAtMs = wasInterrupted ? Number.NEGATIVE_INFINITY : clock.elapsed();
+  let checkedAtMs = areChecksOutdated || wasInterrupted ? Number.NEGATIVE_INFINITY : clock.elapsed();
   return async () => {
     const { guests, steps } = context.state();
     const hasBegun =
@@ -109,7 +110,7 @@ function createRecheck({ id, node }: DrainStep, context: RunContext): () => Prom
   };
 }
 
-function createDrainSession(step: DrainStep, context: RunContext): Session {
+function createDrainSession(step: DrainStep, areChecksOutdated: boolean, context: RunContext): Session {
   const preconditions = consumePrefetchedPreconditions(step.node, context);
   const addStartedVms = createStartedVmReader(step.node, context);
   return createSession(context, {
@@ -123,7 +124,7 @@ function createDrainSession(step: DrainStep, context: RunContext): Session {
       return addStartedVms(listed);
     },
     admitGuests: (cluster) => admitGuestsOfStep(step, cluster, context),
-    recheck: createRecheck(step, context),
+    recheck: createRecheck(step, areChecksOutdated, context),
     repeatMaintenanceRequest: repeatHaMaintenanceRequest,
     withdrawMaintenanceRequest: withdrawHaMaintenanceRequest,
     callOffMaintenance: callOffHaMaintenance,
