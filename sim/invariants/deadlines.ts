@@ -48,7 +48,13 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
     const osdStarts = journal.filter(
       ({ event, atMs: doneMs }) => doneMs <= atMs && event.type === 'step.done' && event.step === `pve/${planned.node}/start-osds`,
     );
-    const sinceMs = planned.kind === 'reboot' ? Math.max(openedMs, ...osdStarts.map((entry) => entry.atMs)) : openedMs;
+    // A canary that is locked after its step has started waits for the lock first, and that wait has its own limit too.
+    const unlocks = journal.filter(
+      ({ event, atMs: clearedMs }) =>
+        clearedMs <= atMs && event.type === 'warned' && event.subject === planned.node && event.takesBack?.includes('a canary') === true,
+    );
+    const restarts = planned.kind === 'reboot' ? osdStarts : planned.kind === 'canary' ? unlocks : [];
+    const sinceMs = Math.max(openedMs, ...restarts.map((entry) => entry.atMs));
     const rejoins = facts.filter((fact) => fact.event.type === 'node.rejoined' && fact.atMs >= sinceMs && fact.atMs <= atMs).length;
     const allowedMs =
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
