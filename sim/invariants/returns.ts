@@ -78,10 +78,11 @@ function isForbidden(command: TimedWorldCommand, node: string, failures: readonl
 /** Lists the guests that have failed in the node's return, and that have neither got there since nor been given up by the operator. */
 function listStandingFailures(
   node: string,
-  { at, atMs }: TimedWorldCommand,
+  command: TimedWorldCommand,
   refusals: readonly WorldLogEntry[],
   { facts, journal, world }: RunHistory,
 ): readonly Failure[] {
+  const { at, atMs } = command;
   const run = splitIntoRuns(journal.filter((entry) => entry.at <= at)).at(-1) ?? [];
   const began = run.find(({ event }) => event.type === 'step.started' && event.step === `pve/${node}/return`);
   const resumes = run.filter(({ event }) => event.type === 'run.resumed');
@@ -106,7 +107,9 @@ function listStandingFailures(
         entry.at >= index && entry.event.type === 'change.reverted' && 'vmid' in entry.event.change && entry.event.change.vmid === vmid,
     );
     if (guest === undefined || hasArrived || isGivenUp) return [];
-    return [{ vmid, title, knownAtMs: failedMs + noticeMs[guest.ha === undefined ? 'own' : 'ha'] }];
+    // A command for the same guest is a further attempt, however recent the failure is.
+    const isRetried = 'vmid' in command && command.vmid === vmid;
+    return [{ vmid, title, knownAtMs: failedMs + (isRetried ? 0 : noticeMs[guest.ha === undefined ? 'own' : 'ha']) }];
   });
   return failures.filter(({ vmid, knownAtMs }, index) => knownAtMs <= atMs && failures.findIndex((other) => other.vmid === vmid) === index);
 }
