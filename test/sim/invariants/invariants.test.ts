@@ -95,6 +95,7 @@ const planted: readonly Planted[] = [
     events: [
       { type: 'apt.started', node: 'pve1', what: 'upgrade', guests: [101] },
       { type: 'package.changed', node: 'pve1', name: 'pve-ha-manager', to: '5.0.8' },
+      { type: 'ha.frozen', node: 'pve1', vmids: [101] },
     ],
   },
   { bug: 'rebooting before the journal says so', invariant: 5, events: [reboot('pve1')], journal: [] },

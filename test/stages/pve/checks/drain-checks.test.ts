@@ -5,11 +5,12 @@ import type { PreflightContext } from '../../../../src/stages/pve/checks/check-c
 import { runCheckForDrain } from '../../../../src/stages/pve/checks/drain-checks.ts';
 import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 
-const context = { willEvacuate: () => true } as unknown as PreflightContext;
+const context = { predictDrainScope: () => 'all' } as unknown as PreflightContext;
 const finding = { subject: 'pve2', headline: 'a problem', evidence: 'evidence', advice: 'a fix' };
 
 function listChecksWithResult(severity: FindingSeverity | undefined): readonly string[] {
-  const check = ({ willEvacuate }: PreflightContext) => ({ ...finding, severity: willEvacuate('pve2') ? 'blocker' : 'warning' }) as const;
+  const check = ({ predictDrainScope }: PreflightContext) =>
+    ({ ...finding, severity: predictDrainScope('pve2') !== 'none' ? 'blocker' : 'warning' }) as const;
   return preflightChecks.map(([name]) => name).filter((name) => runCheckForDrain(name, check, context)[0]?.severity === severity);
 }
 
