@@ -120,7 +120,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
     { scenario: 'ha-rule-has-an-unknown-option', setting: 'guests.policy.102: shutdown' },
     { scenario: 'passed-through-device', setting: 'nodes.pve2.reboot: never' },
     { scenario: 'passed-through-device', setting: 'guests.policy.102: shutdown' },
-    { scenario: 'ha-manager-may-pick-a-forbidden-node', setting: 'guests.policy.102: shutdown' },
+    { scenario: 'ha-manager-may-pick-a-forbidden-node', setting: 'guests.policy.all: migrate-or-shutdown' },
   ],
   memory: [
     { scenario: 'overcommitted-vms-get-advice-that-works', setting: 'vm_memory: used' },
