@@ -77,10 +77,10 @@ function listSelectors(entries: readonly SelectedValue<unknown>[]): readonly str
 const inheritedSettings = ['snapshot', 'checks', 'update', 'upgrade', 'reboot', 'hold_paths'] as const;
 
 function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): readonly (readonly [string, SelectedSetting<unknown>])[] {
-  return inheritedSettings.map((key) => [
-    key,
-    resolveGuestSetting(guests.patch, guest, (entry) => (typeof entry === 'object' ? entry[key] : undefined)),
-  ]);
+  const entries = Object.values(guests.patch).filter((entry) => typeof entry === 'object');
+  return inheritedSettings
+    .filter((key) => entries.some((entry) => entry[key] !== undefined))
+    .map((key) => [key, resolveGuestSetting(guests.patch, guest, (entry) => (typeof entry === 'object' ? entry[key] : undefined))]);
 }
 
 /**

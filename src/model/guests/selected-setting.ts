@@ -24,9 +24,9 @@ export type SelectedSetting<Value> =
   | { readonly kind: 'unknown'; readonly selector: string };
 
 /** Lists the keys under which a selector may be found. Those of a tag may differ in letter case, and then count like different tags. */
-function listSpellings(selector: GuestSelector, entries: Readonly<Record<string, unknown>>): readonly string[] {
+function listSpellings(selector: GuestSelector, keys: readonly string[]): readonly string[] {
   const text = formatGuestSelector(selector);
-  return selector.kind === 'tag' ? Object.keys(entries).filter((key) => isSameTag(key, text)) : [text];
+  return selector.kind === 'tag' ? keys.filter((key) => isSameTag(key, text)) : [text];
 }
 
 /**
@@ -40,7 +40,8 @@ export function resolveGuestSetting<Entry, Value>(
   guest: SelectableGuest,
   read: (entry: Entry, selector: string) => Value | undefined,
 ): SelectedSetting<Value> {
-  if (Object.keys(entries).length === 0) return { kind: 'unset' };
+  const keys = Object.keys(entries);
+  if (keys.length === 0) return { kind: 'unset' };
   const lookUp = (selector: string): readonly SelectedValue<Value>[] => {
     // `Object.hasOwn` keeps a guest named `constructor` from matching the inherited property.
     const value = Object.hasOwn(entries, selector) ? read(entries[selector] as Entry, selector) : undefined;
@@ -49,10 +50,10 @@ export function resolveGuestSetting<Entry, Value>(
   const unknownKinds = listUnknownSelectorKinds(guest);
   for (const { kind, selectors } of listMatchingSelectors(guest)) {
     if (unknownKinds.includes(kind)) {
-      const selector = Object.keys(entries).find((key) => parseGuestSelector(key)?.kind === kind && lookUp(key).length > 0);
+      const selector = keys.find((key) => parseGuestSelector(key)?.kind === kind && lookUp(key).length > 0);
       if (selector !== undefined) return { kind: 'unknown', selector };
     }
-    const found = [...new Set(selectors.flatMap((selector) => listSpellings(selector, entries)))].flatMap(lookUp);
+    const found = [...new Set(selectors.flatMap((selector) => listSpellings(selector, keys)))].flatMap(lookUp);
     const [first, ...others] = found;
     if (first === undefined) continue;
     const agree = others.every(({ value }) => JSON.stringify(value) === JSON.stringify(first.value));

@@ -68,12 +68,11 @@ export function getMaintenanceWindowStatus(
 ): MaintenanceWindowStatus {
   if (windows.length === 0) return { kind: 'always' };
   const wallClock = createWallClock(timeZone);
-  if (!isWindowOpenAt(windows, wallClock(nowMs)))
-    return { kind: 'closed', opensInMinutes: minutesUntilOpen(windows, (minutes) => wallClock(nowMs + minutes * 60_000)) };
-  // The remaining time is counted in elapsed minutes, because a daylight saving change may make the wall clock skip an hour.
-  let left = 1;
-  while (left < 7 * minutesPerDay && isWindowOpenAt(windows, wallClock(nowMs + left * 60_000))) left += 1;
-  return { kind: 'open', leftMinutes: left };
+  const wallClockIn = (minutes: number) => wallClock(nowMs + minutes * 60_000);
+  const isOpen = (wallClockMinute: number) => isWindowOpenAt(windows, wallClockMinute);
+  return isOpen(wallClockIn(0))
+    ? { kind: 'open', leftMinutes: countMinutesUntil((minute) => !isOpen(minute), wallClockIn, 7 * minutesPerDay) }
+    : { kind: 'closed', opensInMinutes: countMinutesUntil(isOpen, wallClockIn, maxWaitMinutes) };
 }
 
 /**
@@ -83,20 +82,24 @@ export function getMaintenanceWindowStatus(
 const maxWaitMinutes = 71 * minutesPerDay;
 
 /**
- * Counts the minutes until the next maintenance window opens. Time zone conversion is slow, so the search converts only one time per hour,
- * except during a daylight saving change, when it converts every minute.
+ * Counts the elapsed minutes until the wall clock shows a time that satisfies the condition. Time zone conversion is slow, so the search
+ * converts only one time per hour, except during a daylight saving change, when it converts every minute.
  *
  * @param wallClockIn - Returns the wall-clock time after the given number of elapsed minutes.
  */
-function minutesUntilOpen(windows: readonly MaintenanceWindow[], wallClockIn: (minutes: number) => number): number {
-  for (let hour = 0, start = wallClockIn(0); hour < maxWaitMinutes; hour += 60) {
+function countMinutesUntil(
+  isReached: (wallClockMinute: number) => boolean,
+  wallClockIn: (minutes: number) => number,
+  maxMinutes: number,
+): number {
+  for (let hour = 0, start = wallClockIn(0); hour < maxMinutes; hour += 60) {
     const end = wallClockIn(hour + 60);
     const isSteady = end === start + 60;
     for (let minute = 1; minute <= 60; minute += 1)
-      if (isWindowOpenAt(windows, isSteady ? start + minute : wallClockIn(hour + minute))) return hour + minute;
+      if (isReached(isSteady ? start + minute : wallClockIn(hour + minute))) return hour + minute;
     start = end;
   }
-  return maxWaitMinutes;
+  return maxMinutes;
 }
 
 /** Returns the length of the longest window, by the wall clock, that is open now or opens soon. Adjacent windows count as one. */
@@ -120,12 +123,16 @@ export function isWindowOpenAt(windows: readonly MaintenanceWindow[], wallClockM
   });
 }
 
+/** Creating a formatter takes far longer than using it. */
+const formatsByTimeZone = new Map<string, Intl.DateTimeFormat>();
+
 /** Creates a function that converts a time to what a clock in the given zone shows, in minutes since 1970. */
 export function createWallClock(timeZone: string): (ms: number) => number {
   // The local zone is handled without Intl, which would keep 8 MiB of tables in memory.
   if (timeZone === 'local') return (ms) => Math.floor(ms / 60_000) - new Date(ms).getTimezoneOffset();
   const fields = { year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' } as const;
-  const format = new Intl.DateTimeFormat('en-GB', { timeZone, ...fields, hourCycle: 'h23' });
+  const format = formatsByTimeZone.get(timeZone) ?? new Intl.DateTimeFormat('en-GB', { timeZone, ...fields, hourCycle: 'h23' });
+  formatsByTimeZone.set(timeZone, format);
   return (ms) => {
     const parts = format.formatToParts(ms);
     const part = (type: keyof typeof fields) => Number(parts.find((candidate) => candidate.type === type)?.value);

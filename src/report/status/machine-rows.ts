@@ -47,17 +47,37 @@ export interface MachineStatusRow {
 /** Returns the nodes and then the other machines in plan order. Until there is a plan, they are ordered by their first step. */
 export function buildMachineStatusRows(state: RunState): readonly MachineStatusRow[] {
   const planned = [...(state.plan?.nodePlans ?? []), ...(state.plan?.machines ?? [])].map((nodePlan) => nodePlan.node);
-  const others = [...state.steps.values()].map(({ step }) => step).filter((step) => state.plan === undefined || isTurnStep(state, step));
+  const stepStates = [...state.steps.values()];
+  const turnStepIds = listTurnStepIds(state);
+  const others = stepStates.map(({ step }) => step).filter(({ id }) => state.plan === undefined || turnStepIds.has(id));
   // A machine can fail before the plan is made, when its package lists are refreshed.
   const ended = state.nodesDone.map(({ node }) => node);
-  return [...new Set([...planned, ...others.map((step) => step.node), ...ended])].map((node) => buildRow(state, node));
+  const overview: StepOverview = {
+    inFlight: stepStates.filter((step): step is InFlight => step.status === 'in-flight'),
+    scheduledCephRestarts: stepStates.map(({ step }) => step).filter(isCephRestart),
+    plannedCephRestarts: state.plan?.nodePlans.flatMap(({ steps }) => steps.filter(isCephRestart)) ?? [],
+  };
+  return [...new Set([...planned, ...others.map((step) => step.node), ...ended])].map((node) => buildRow(state, node, overview));
 }
 
-function buildRow(state: RunState, node: string): MachineStatusRow {
-  const steps = [...listTurnSteps(state, node).filter(({ kind }) => kind !== 'restart-ceph'), ...listCephRestartSteps(state, node)];
-  const stepStates = steps.flatMap((step) => state.steps.get(step.id) ?? []);
-  const inFlight = [...state.steps.values()].find((step): step is InFlight => step.step.node === node && step.status === 'in-flight');
-  const began = stepStates.flatMap((step) => step.firstAtMs ?? (step.status === 'waiting' ? [] : [step.startedAtMs]));
+/** The steps of all machines that rows need. They are collected once, because the rows are built after every journal entry. */
+interface StepOverview {
+  readonly inFlight: readonly InFlight[];
+  readonly scheduledCephRestarts: readonly Step[];
+  readonly plannedCephRestarts: readonly Step[];
+}
+
+function isCephRestart({ kind }: Step): boolean {
+  return kind === 'restart-ceph';
+}
+
+function buildRow(state: RunState, node: string, overview: StepOverview): MachineStatusRow {
+  const steps = [...listTurnSteps(state, node).filter((step) => !isCephRestart(step)), ...listCephRestartSteps(state, node, overview)];
+  const stepStates = steps.map((step) => state.steps.get(step.id)).filter((step) => step !== undefined);
+  const inFlight = overview.inFlight.find(({ step }) => step.node === node);
+  const began = stepStates
+    .map((step) => step.firstAtMs ?? (step.status === 'waiting' ? undefined : step.startedAtMs))
+    .filter((atMs) => atMs !== undefined);
   const beganAtMs = began.length === 0 ? undefined : Math.min(...began);
   const next = steps.find((step) => state.steps.get(step.id)?.status !== 'done');
   // A node that has already been patched is shown as in progress again while its Ceph daemons restart.
@@ -155,13 +175,14 @@ function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefi
 
 /** Lists the steps that have been scheduled for a machine so far, followed by the remaining steps of its plan. */
 function listTurnSteps(state: RunState, node: string): readonly Step[] {
-  const rollback = state.waves.find(({ wave }) => wave === `undo:${node}`);
+  const [before, after, turn, undo] = ['before', 'after', 'turn', 'undo'].map((kind) => `${kind}:${node}`);
+  const rollback = state.waves.find(({ wave }) => wave === undo);
   if (rollback !== undefined) return [...listStepsBeforeRollback(rollback, state), ...rollback.steps];
-  const waves = state.waves.filter(({ wave }) => wave === `before:${node}` || wave === `after:${node}` || wave === `turn:${node}`);
+  const waves = state.waves.filter(({ wave }) => wave === before || wave === after || wave === turn);
   const scheduled = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
   // Once the steps that follow the upgrade have been scheduled (the `after:` group), the scheduled steps are complete and the plan is not
   // needed. A step that was scheduled twice is listed only at its later position.
-  if (waves.some(({ wave }) => wave === `after:${node}`))
+  if (waves.some(({ wave }) => wave === after))
     return scheduled.filter((step, index) => !scheduled.slice(index + 1).some(({ id }) => id === step.id));
   const ids = new Set(scheduled.map((step) => step.id));
   const planned = (state.plan?.nodePlans.find((nodePlan) => nodePlan.node === node) ?? findMachinePlan(state, node))?.steps ?? [];
@@ -174,14 +195,12 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
  * Lists the steps that restart the node's Ceph daemons. Until the run has scheduled the actual restarts, the restarts predicted by the plan
  * are returned, unless the node has turned out to need no restart.
  */
-function listCephRestartSteps({ plan, steps, nodesDone }: RunState, node: string): readonly Step[] {
-  const isOwnRestart = (step: Step) => step.kind === 'restart-ceph' && step.node === node;
-  const scheduled = [...steps.values()].map(({ step }) => step).filter(isOwnRestart);
+function listCephRestartSteps({ nodesDone }: RunState, node: string, overview: StepOverview): readonly Step[] {
+  const isOwn = (step: Step) => step.node === node;
+  const scheduled = overview.scheduledCephRestarts.filter(isOwn);
   const done = nodesDone.find((turn) => turn.node === node);
   const isUndecided = done === undefined || (done.hasOutdatedCeph === true && done.restartedCephDaemons === undefined);
-  return scheduled.length === 0 && isUndecided
-    ? (plan?.nodePlans.flatMap((nodePlan) => nodePlan.steps.filter(isOwnRestart)) ?? [])
-    : scheduled;
+  return scheduled.length === 0 && isUndecided ? overview.plannedCephRestarts.filter(isOwn) : scheduled;
 }
 
 /** Lists the steps that were finished before the machine's rollback began. */
@@ -190,8 +209,10 @@ function listStepsBeforeRollback({ wave, steps }: PlannedStepGroup, { waves, ste
   return turn.filter(({ id }) => done.get(id)?.status === 'done' && !steps.some((step) => step.id === id));
 }
 
-function isTurnStep(state: RunState, step: Step): boolean {
-  return state.waves.some(({ wave, steps }) => /^(before|after|turn|undo):/.test(wave) && steps.some((other) => other.id === step.id));
+function listTurnStepIds({ waves }: RunState): ReadonlySet<string> {
+  const ids = new Set<string>();
+  for (const { wave, steps } of waves) if (/^(before|after|turn|undo):/.test(wave)) for (const { id } of steps) ids.add(id);
+  return ids;
 }
 
 /**

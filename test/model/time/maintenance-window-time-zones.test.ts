@@ -67,3 +67,26 @@ test('waits exactly until the first minute in which the wall clock is inside the
     200,
   );
 });
+
+test('an open window lasts exactly until the first minute in which the wall clock is outside it', () => {
+  const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const;
+  assertProperty(
+    fc.property(
+      fc.constantFrom(...changes),
+      fc.integer({ min: -200, max: -1 }),
+      fc.integer({ min: 0, max: 100 }),
+      fc.integer({ min: 1, max: 400 }),
+      ([zone, time, before, after], now, openFor, remaining) => {
+        const changeMinute = Date.parse(time) / 60_000;
+        const wallMinute = (minute: number) => changeMinute + minute + (minute < 0 ? before : after);
+        const [opens, closes] = [wallMinute(now) - openFor, wallMinute(now) + remaining];
+        let leftMinutes = 1;
+        while (wallMinute(now + leftMinutes) >= opens && wallMinute(now + leftMinutes) < closes) leftMinutes += 1;
+        const day = days[new Date(opens * 60_000).getUTCDay()] ?? 'sun';
+        const window = { days: [day], fromMinute: opens % 1440, toMinute: closes % 1440 };
+        assert.deepEqual(getMaintenanceWindowStatus([window], (changeMinute + now) * 60_000, zone), { kind: 'open', leftMinutes });
+      },
+    ),
+    200,
+  );
+});
