@@ -165,7 +165,7 @@ export interface CliActions {
   /** Returns the targets to which the approved plan limits the next scheduled run, if it does. */
   readApprovedTargets(): Promise<readonly string[] | undefined>;
   /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */
-  approve(digest: string | undefined): Promise<void>;
+  approve(digest: string | undefined, reason?: string): Promise<void>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
   /**
@@ -189,9 +189,12 @@ export interface CliActions {
    * nodes are passed on to the service.
    *
    * @param request.undrain The drained node to return to service.
+   * @param request.reason The reason that a new run records.
    * @throws CommandRefusedError if systemd rejects the start, or if a node is drained and `undrain` does not name it.
    */
-  startService(request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> & { readonly undrain?: string }): Promise<void>;
+  startService(
+    request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> & { readonly undrain?: string; readonly reason?: string },
+  ): Promise<void>;
   /** Plans a rollback without changing anything, or returns the finding that refuses it. */
   planRollback(request: RollbackRequest): Promise<PlanResult | Finding>;
   /**

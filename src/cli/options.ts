@@ -1,6 +1,7 @@
 /** Defines the options and option parsers that several commands share. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { toStoredStageName } from '../config/old-spellings/names.ts';
+import { maxRunReasonLength, sanitizeRunReason } from '../model/run/audit.ts';
 
 /** These options limit what a plan or a run covers. */
 export interface NodeAndStageFilterOptions {
@@ -54,6 +55,17 @@ export function addAcceptOption(
   description = 'override the failed check with this id, for this run only; can be repeated',
 ): Command {
   return command.option('--accept <id>', description, collectFindingId);
+}
+
+export function addReasonOption(command: Command): Command {
+  return command.option('--reason <text>', 'why you do this, such as a ticket number; the journal and the report record it', parseReason);
+}
+
+/** A reason that is too long is refused instead of shortened, and a blank one is probably a variable that was not set. */
+function parseReason(text: string): string {
+  const reason = text.length > maxRunReasonLength ? undefined : sanitizeRunReason(text);
+  if (reason === undefined) throw new InvalidArgumentError(`It must be a text of 1 to ${maxRunReasonLength} characters.`);
+  return reason;
 }
 
 function collectFindingId(value: string, previous?: readonly string[]): readonly string[] {

@@ -1,6 +1,7 @@
 /** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
 import { lastStartSchema } from '../engine/lifecycle/last-start.ts';
+import { maxRunReasonLength } from '../model/run/audit.ts';
 import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
@@ -13,6 +14,9 @@ const pausedAtMs = z.coerce.number().positive();
 
 /** The value of a form field with which the user allows one run to work outside the maintenance windows, like `--now`. */
 const ignoreWindows = z.literal('yes').optional();
+
+/** The reason that the user gives for a start or an approval. An empty field means none. */
+const reason = z.string().max(maxRunReasonLength).optional();
 
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */
@@ -31,8 +35,8 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('cancel'), run }),
   z.strictObject({ wish: z.literal('hold') }),
   z.strictObject({ wish: z.literal('unhold') }),
-  z.strictObject({ wish: z.literal('start'), plan, ignoreWindows }),
-  z.strictObject({ wish: z.literal('approve'), plan }),
+  z.strictObject({ wish: z.literal('start'), plan, ignoreWindows, reason }),
+  z.strictObject({ wish: z.literal('approve'), plan, reason }),
   /** Simulates a run in which the given node does not come back from its reboot. */
   z.strictObject({ wish: z.literal('what-if'), node: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/) }),
   z.strictObject({ wish: z.literal('withdraw') }),
@@ -66,8 +70,10 @@ const factsSchema = z.strictObject({
   requiresApproval: z.boolean().optional(),
   /** The last attempt to start a run, if it was refused or is still waiting. */
   lastStart: lastStartSchema.optional(),
-  /** The digest of the plan that is approved for scheduled runs, and who approved it. */
-  approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
+  /** The digest of the plan that is approved for scheduled runs, who approved it, when and why. */
+  approved: z
+    .strictObject({ digest: z.string(), by: z.string().optional(), atMs: z.number().optional(), reason: z.string().optional() })
+    .optional(),
   nextRunAtMs: z.number().optional(),
   /**
    * When the next maintenance window opens. The field is present only outside the windows, where a run can be started only with

@@ -14,10 +14,9 @@ import {
   readPendingPauseOrCancel,
   readCancelRequest,
   clearControlRequest,
-  saveRequestingUser,
-  readAndClearRequestingUser,
   sendControlRequest,
 } from '../../engine/lifecycle/control-requests.ts';
+import { clearRequester, readAndClearRequester, saveRequester } from '../../engine/lifecycle/requester.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
@@ -130,8 +129,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     readApproval: () => readApproval(store),
     readApprovedPlan: () => readApprovedPlan(store),
     readApprovedTargets: () => readApprovedTargets(store, runtime.config),
-    approve: (digest) =>
-      digest === undefined ? deleteApproval(store) : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller }) }),
+    approve: (digest, reason) =>
+      digest === undefined
+        ? deleteApproval(store)
+        : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }),
     getNextTimerStart: async () => {
       const startsMs = await readNextTimerStart(localShell);
       return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasUpcomingRunAnnounced(store, startsMs) };
@@ -156,12 +157,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
             listener,
             redact,
             warn,
-            ...omitUndefined({ by: (await readAndClearRequestingUser(store)) ?? caller }),
+            requester: (await readAndClearRequester(store)) ?? (caller === undefined ? { isDirectStart: true } : { by: caller }),
           }),
     reportKilledService: (signal, onEvent) => reportKilledService(runtime.ports, signal, onEvent, dependencies),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => listener.flush(getStopSignal().aborted),
-    startService: async ({ undrain, ...request }) => {
+    startService: async ({ undrain, reason, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
@@ -179,14 +180,14 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
         // the resumed run.
         await clearControlRequest(store);
-        await saveRequestingUser(store, caller);
+        await saveRequester(store, omitUndefined({ by: caller, reason }));
         await saveUndrainRequest(store, undrain);
         await startUnit();
       } catch (error) {
         if (undrain !== undefined) await saveUndrainRequest(store, undefined);
         await deleteUnusedRunRequest(store, warn);
         // The saved user name is cleared, so that the next start of the service is not attributed to this user.
-        await saveRequestingUser(store, undefined).catch((failure: unknown) =>
+        await clearRequester(store).catch((failure: unknown) =>
           warn(`the next run may be wrongly attributed to you, because your saved user name could not be cleared: ${String(failure)}`),
         );
         throw error;

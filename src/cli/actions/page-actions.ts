@@ -1,6 +1,7 @@
 /** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { sanitizeRunReason } from '../../model/run/audit.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../model/cluster/hold.ts';
 import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../web/page-actions.ts';
@@ -55,7 +56,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'start':
       return start(session, action);
     case 'approve':
-      return approve(session, action.plan);
+      return approve(session, action);
     case 'what-if': {
       const report = await runRehearseCommand(session, { fail: [`${action.node} never-returns`] });
       return { said: summarizeRehearsalOutcome(report).join('\n') };
@@ -95,7 +96,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     requiresApproval: config.timer === 'approved-plans',
     others: [...others],
     ...omitUndefined({
-      approved: approval === undefined ? undefined : { digest: approval.digest, ...omitUndefined({ by: approval.by }) },
+      approved: approval,
       lastStart,
       nextRunAtMs: next?.startsMs,
       nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
@@ -161,7 +162,7 @@ async function resume(
  */
 async function start(
   session: CliSession,
-  { plan: digest, ignoreWindows }: Extract<WebUiAction, { wish: 'start' }>,
+  { plan: digest, ignoreWindows, reason }: Extract<WebUiAction, { wish: 'start' }>,
 ): Promise<WebUiActionResult> {
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
@@ -175,7 +176,7 @@ async function start(
     const { headline, evidence } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
     throw new CommandRefusedError(headline, evidence, 'review the new plan, then start it');
   }
-  await actions.startService({ nodes: [], ...request });
+  await actions.startService({ nodes: [], ...request, ...omitUndefined({ reason: sanitizeRunReason(reason) }) });
   return { said: 'The run is starting' };
 }
 
@@ -187,9 +188,9 @@ function toStartRefusal({ headline, evidence, advice }: Finding): CommandRefused
   return new CommandRefusedError(`nothing was started: ${headline}`, evidence, advice);
 }
 
-async function approve(session: CliSession, plan: string): Promise<WebUiActionResult> {
+async function approve(session: CliSession, { plan, reason }: Extract<WebUiAction, { wish: 'approve' }>): Promise<WebUiActionResult> {
   const actions = await session.connectForRecords();
-  await approveSavedPlan(actions, plan, await session.config());
+  await approveSavedPlan(actions, plan, await session.config(), sanitizeRunReason(reason));
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
   if (timer === 'any-plan')
     return {

@@ -2,6 +2,7 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
+import type { RunOptions } from '../../engine/lifecycle/execute-run.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { localLockHolderDescription, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
@@ -19,11 +20,14 @@ export async function executeRunInProcess(
   options: StartRunOptions,
   {
     stop,
-    by,
+    requester,
     listener,
     redact,
     warn,
-  }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & { readonly stop: AbortSignal; readonly by?: string },
+  }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & {
+    readonly stop: AbortSignal;
+    readonly requester: Pick<RunOptions, 'by' | 'reason' | 'isDirectStart'>;
+  },
 ): Promise<RunCommandOutcome> {
   const writeReport = async (run: string): Promise<void> => {
     const written = await writeReportFiles(runtime.ports.store, run, redact);
@@ -34,7 +38,8 @@ export async function executeRunInProcess(
     {
       only: options.nodes,
       trigger: options.trigger,
-      ...omitUndefined({ by, targets: options.targets, onWait: options.onWait }),
+      ...requester,
+      ...omitUndefined({ targets: options.targets, onWait: options.onWait }),
       stop,
       onEvent: (entry, state) => {
         options.onEvent(entry, state);

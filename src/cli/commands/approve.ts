@@ -7,6 +7,7 @@ import type { PlanApprovalStatus } from '../../notifications/upcoming-run-messag
 import type { CliActions } from '../interfaces.ts';
 import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { addReasonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
@@ -14,13 +15,13 @@ import { approvalOutput } from '../json/planning.ts';
 
 interface ApproveOptions {
   readonly withdraw?: true;
+  readonly reason?: string;
   readonly yes?: true;
   readonly json?: true;
 }
 
 export function addApproveCommand(program: Command, session: CliSession): void {
-  program
-    .command('approve')
+  addReasonOption(program.command('approve'))
     .description('approve a plan for the next scheduled run')
     .argument('[digest]', 'the id of the plan, as printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
     .option('--withdraw', 'withdraw the current approval')
@@ -29,7 +30,13 @@ export function addApproveCommand(program: Command, session: CliSession): void {
     .action((digest: string | undefined, options: ApproveOptions) => approve(session, digest, options));
 }
 
-async function approve(session: CliSession, requestedDigest: string | undefined, { withdraw, yes, json }: ApproveOptions): Promise<void> {
+async function approve(
+  session: CliSession,
+  requestedDigest: string | undefined,
+  { withdraw, reason, yes, json }: ApproveOptions,
+): Promise<void> {
+  if (withdraw && reason !== undefined)
+    throw new CommandRefusedError('--reason applies only to a new approval', '', 'proxroll approve --withdraw');
   const actions = await session.connect();
   if (withdraw) {
     await actions.approve(undefined);
@@ -40,7 +47,7 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
   const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true));
   if (digest === undefined) return;
   const { timer } = await session.config();
-  const { targets } = await approveSavedPlan(actions, digest, { timer });
+  const { targets } = await approveSavedPlan(actions, digest, { timer }, reason);
   if (json) session.printJson(approvalOutput, { approved: true, digest });
   else
     session.print(
@@ -57,7 +64,7 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
  *
  * @throws CommandRefusedError if the plan was not made on this node, or if the timer would not keep to its targets.
  */
-export async function approveSavedPlan(actions: CliActions, digest: string, config: Pick<Config, 'timer'>): Promise<Plan> {
+export async function approveSavedPlan(actions: CliActions, digest: string, config: Pick<Config, 'timer'>, reason?: string): Promise<Plan> {
   const plan = await actions.readSavedPlan(digest);
   if (plan === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
@@ -69,7 +76,7 @@ export async function approveSavedPlan(actions: CliActions, digest: string, conf
       'scheduled runs need no approval, so the next one patches everything',
       `set timer: approved-plans in the configuration, or run the plan yourself: ${formatProxrollCommand('run', { nodes: [], targets: plan.targets.requested, plan: digest })}`,
     );
-  await actions.approve(digest);
+  await actions.approve(digest, reason);
   return plan;
 }
 

@@ -10,7 +10,7 @@ import { isBlockingFinding } from '../../model/run/finding.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
-import { addAcceptOption } from '../options.ts';
+import { addAcceptOption, addReasonOption } from '../options.ts';
 import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
@@ -25,12 +25,13 @@ interface UndrainOptions {
 }
 
 interface DrainOptions extends UndrainOptions {
+  readonly reason?: string;
   readonly dryRun?: true;
   readonly yes?: true;
 }
 
 export function addDrainCommands(program: Command, session: CliSession): void {
-  addAcceptOption(program.command('drain <node>').description('empty a node, so that you can work on it or power it off'))
+  addReasonOption(addAcceptOption(program.command('drain <node>').description('empty a node, so that you can work on it or power it off')))
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON')
@@ -40,7 +41,7 @@ export function addDrainCommands(program: Command, session: CliSession): void {
     .action((node: string, options: UndrainOptions) => undrain(session, node, options));
 }
 
-async function drain(session: CliSession, node: string, { accept, dryRun, yes, json }: DrainOptions): Promise<void> {
+async function drain(session: CliSession, node: string, { accept, reason, dryRun, yes, json }: DrainOptions): Promise<void> {
   session.setRunScope(omitUndefined({ accept }));
   session.setNodeToDrain(node);
   const actions = await session.connect();
@@ -66,7 +67,7 @@ async function drain(session: CliSession, node: string, { accept, dryRun, yes, j
     throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
   // Starting the service would resume a run that has paused while the prompt was open.
   refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
-  await actions.startService({ nodes: [], ...(asks ? { plan: computePlanDigest(plan) } : {}) });
+  await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(plan) } : {}) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
   if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));

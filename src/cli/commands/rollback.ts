@@ -12,7 +12,7 @@ import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
-import { addAcceptOption } from '../options.ts';
+import { addAcceptOption, addReasonOption } from '../options.ts';
 import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
@@ -22,6 +22,7 @@ import { notStartedOutput } from '../json/status.ts';
 interface RollbackOptions {
   readonly package?: string;
   readonly accept?: readonly string[];
+  readonly reason?: string;
   readonly dryRun?: true;
   readonly yes?: true;
   readonly json?: true;
@@ -32,14 +33,18 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
     .command('rollback <node>')
     .description('return a node to its previous kernel, and reject the bad one')
     .option('--package <name>', 'the bad package, which returns to its version from before the last run, or the bad kernel');
-  addAcceptOption(command)
+  addReasonOption(addAcceptOption(command))
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON; needs --yes or --dry-run')
     .action((node: string, options: RollbackOptions) => rollBack(session, node, options));
 }
 
-async function rollBack(session: CliSession, node: string, { package: name, accept, dryRun, yes, json }: RollbackOptions): Promise<void> {
+async function rollBack(
+  session: CliSession,
+  node: string,
+  { package: name, accept, reason, dryRun, yes, json }: RollbackOptions,
+): Promise<void> {
   if (name !== undefined && !/^[a-z0-9][a-z0-9+.-]{1,199}$/.test(name))
     throw new CommandRefusedError(
       `${toSingleLine(name, 100)} is not the name of a package`,
@@ -89,7 +94,7 @@ async function rollBack(session: CliSession, node: string, { package: name, acce
       Exit.busy,
     );
   const rollback = { ...request, ...omitUndefined({ replaces }) };
-  await actions.startService({ nodes: [], rollback, ...(yes ? {} : { plan: computePlanDigest(plan) }) });
+  await actions.startService({ nodes: [], rollback, ...omitUndefined({ reason }), ...(yes ? {} : { plan: computePlanDigest(plan) }) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
 }
 

@@ -12,7 +12,13 @@ import { buildStepDurationStats } from '../../report/estimates/step-durations.ts
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
-import { addAcceptOption, addNodeAndStageOptions, addTargetsArgument, type NodeAndStageFilterOptions } from '../options.ts';
+import {
+  addAcceptOption,
+  addNodeAndStageOptions,
+  addReasonOption,
+  addTargetsArgument,
+  type NodeAndStageFilterOptions,
+} from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';
 import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { predictWhetherRunMayStart } from '../preview-admission.ts';
@@ -31,6 +37,7 @@ interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
   readonly plan?: string;
   readonly now?: true;
+  readonly reason?: string;
   readonly accept?: readonly string[];
   readonly yes?: true;
   readonly service?: true;
@@ -47,7 +54,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .command('run')
     .description('show the plan, ask for confirmation, then start the run and show its progress')
     .option('--dry-run', 'show the steps of a run without changing anything');
-  addAcceptOption(addNodeAndStageOptions(addTargetsArgument(run)))
+  addReasonOption(addAcceptOption(addNodeAndStageOptions(addTargetsArgument(run))))
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
     .option('--now', 'ignore the maintenance windows for this run')
     .option('--reboot-only', 'only reboot: every node, and the guests that need it')
@@ -156,7 +163,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
   refuseIfBlocked(session, await findBlockingRun(actions), json === true);
   // With --yes, nobody has read the plan, so the run is free to plan again like a scheduled one.
   const confirmed = yes ? approved : computePlanDigest(plan);
-  await actions.startService({ nodes: node, ...omitUndefined({ plan: confirmed, ignoreWindows: now }) });
+  await actions.startService({ nodes: node, ...omitUndefined({ plan: confirmed, ignoreWindows: now, reason: options.reason }) });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
 

@@ -153,7 +153,7 @@ function reduceEvent(
       return { waves: [...state.waves.filter((other) => other.wave !== wave.wave), wave] };
     }
     case 'plan.made':
-      return { plan: event.plan, ...omitUndefined({ findings: event.findings }) };
+      return { plan: event.plan, ...omitUndefined({ findings: event.findings, approval: event.approval }) };
     case 'plan.revised':
       return { plan: event.plan };
     case 'step.started': {

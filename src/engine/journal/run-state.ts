@@ -12,6 +12,7 @@ import type { ClockPeriod } from '../../model/time/clock-changes.ts';
 import { buildNodeStepId, type RebootStep, type Step, type StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
+import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 import type { GuestIdentity } from '../../model/guests/guest.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
@@ -40,6 +41,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly drainedAtMs?: number;
   readonly pauses: readonly TimeInterval[];
   readonly plan?: Plan;
+  readonly approval?: ApprovalRecord;
   readonly waves: readonly PlannedStepGroup[];
   readonly steps: ReadonlyMap<StepId, StepState>;
   /** The recovery data that each failed step saved when it started. This data is needed to undo the changes to the step's machine. */

@@ -50,6 +50,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
       cluster: initialState.membership.kind === 'cluster' ? initialState.membership.name : initialState.ownNode,
       only: options.only,
       ...omitUndefined({ stages: runtime.onlyStages, targets: runtime.targets, approved: decision.approved, by: options.by }),
+      ...omitUndefined({ reason: options.reason, isDirectStart: options.isDirectStart }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
       ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
       ...describeRunKind(runtime),

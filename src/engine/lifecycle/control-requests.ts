@@ -145,25 +145,7 @@ function replacingRequest<C extends ControlRequestReader>(from: ControlRequest, 
   };
 }
 
-const callerPath = 'asked-by';
-
-/** Stores the name of the user who ran the CLI command, so that the systemd service can record who started the run. */
-export async function saveRequestingUser(store: StateStore, by: string | undefined): Promise<void> {
-  if (by === undefined) await store.remove(callerPath);
-  else await store.write(callerPath, `${by}\n`);
-}
-
-/**
- * Returns the user who asked for the service to start. The stored name is then deleted, because someone else may start the service next
- * time.
- */
-export async function readAndClearRequestingUser(store: StateStore): Promise<string | undefined> {
-  const by = parseUserName(await store.read(callerPath));
-  await store.remove(callerPath);
-  return by;
-}
-
-function parseUserName(line: string | undefined): string | undefined {
+export function parseUserName(line: string | undefined): string | undefined {
   const name = toSingleLine(line ?? '', maxNameLength);
   return name === '' ? undefined : name;
 }

@@ -57,6 +57,10 @@ export interface RunOptions {
   readonly trigger: RunTrigger;
   /** The user who starts or resumes the run, if known. */
   readonly by?: string;
+  /** The reason that this user gave for a new run. */
+  readonly reason?: string;
+  /** Set if neither the timer nor a command of proxroll has started the service. */
+  readonly isDirectStart?: true;
   readonly stop: AbortSignal;
   readonly onEvent: RunEventListener;
   /**

@@ -33,7 +33,7 @@ export async function admitHandover(
   request: RollbackRequest,
   { handover: begun }: RunState,
 ): Promise<RollbackHandover | Refusal> {
-  const { trigger, by } = options;
+  const { trigger, by, reason } = options;
   const approved = trigger.kind === 'operator' ? trigger.plan : undefined;
   // After a crash, the service is started with the same arguments. The handover has changed the cluster, so the plan would differ by now.
   if (begun !== undefined && isDeepStrictEqual(begun.request, request) && begun.approved === approved) return begun;
@@ -58,7 +58,7 @@ export async function admitHandover(
     });
   if (verdict.kind !== 'admit') return { kind: 'blocked', findings };
   const accepted = collectAcceptancesAtStart(runtime, options, findings);
-  return { request, rollback, plan, findings, ...omitUndefined({ approved, accepted, by }) };
+  return { request, rollback, plan, findings, ...omitUndefined({ approved, accepted, by, reason }) };
 }
 
 /** Returns the run that has ended for a rollback which has not begun, because the process died in between. */
@@ -83,7 +83,7 @@ export async function beginRunAfterHandover(
   runtime: Runtime,
   options: RunOptions,
   replaced: RunState,
-  { rollback: resolved, plan, findings, approved, accepted, by }: RollbackHandover,
+  { rollback: resolved, plan, findings, approved, accepted, by, reason }: RollbackHandover,
 ): Promise<RunState> {
   const { store, clock, random } = runtime.ports;
   const names = new Set(await store.list('runs'));
@@ -98,7 +98,7 @@ export async function beginRunAfterHandover(
     bootId: replaced.bootId,
     cluster: replaced.cluster,
     only: [rollback.node],
-    ...omitUndefined({ approved, accepted, by }),
+    ...omitUndefined({ approved, accepted, by, reason }),
     rollback,
     plan,
     findings,

@@ -5,15 +5,21 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { restoreLegacyRestartCauses } from '../../model/plan/possible-restarts.ts';
+import { sanitizeRunReason, type ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import type { Config } from '../../config/schema.ts';
 
 const path = 'approved.json';
 
-const approvalSchema = z.object({ digest: z.string().regex(/^[0-9a-f]{12}$/), by: z.string().optional(), atMs: z.number() });
+const approvalSchema = z.object({
+  digest: z.string().regex(/^[0-9a-f]{12}$/),
+  by: z.string().optional(),
+  atMs: z.number(),
+  reason: z.string().optional(),
+});
 
-export type PlanApproval = Readonly<z.infer<typeof approvalSchema>>;
+export type PlanApproval = ApprovalRecord;
 
 export async function saveApproval(store: StateStore, approval: PlanApproval): Promise<void> {
   await store.write(path, `${JSON.stringify(approval)}\n`);
@@ -25,7 +31,8 @@ async function readApprovalFile(store: StateStore): Promise<PlanApproval | undef
   // Stryker disable next-line ConditionalExpression,StatementDeletion: a missing file would also end as a syntax error.
   if (text === undefined) return undefined;
   try {
-    return approvalSchema.safeParse(JSON.parse(text)).data;
+    const { data } = approvalSchema.safeParse(JSON.parse(text));
+    return data && { digest: data.digest, atMs: data.atMs, ...omitUndefined({ by: data.by, reason: sanitizeRunReason(data.reason) }) };
   } catch (error) {
     // Stryker disable next-line ConditionalExpression: no file can cause another error here.
     if (error instanceof SyntaxError) return undefined;
@@ -51,11 +58,9 @@ export async function readApproval(store: StateStore): Promise<PlanApproval | un
 }
 
 /** Returns the stored approval together with the plan that was approved. */
-export async function readApprovedPlan(store: StateStore): Promise<StoredPlanApproval | undefined> {
+export async function readApprovedPlan(store: StateStore): Promise<(StoredPlanApproval & PlanApproval) | undefined> {
   const approval = await readApprovalFile(store);
-  return approval === undefined
-    ? undefined
-    : { digest: approval.digest, ...omitUndefined({ plan: await findApprovedPlan(store, approval) }) };
+  return approval === undefined ? undefined : { ...approval, ...omitUndefined({ plan: await findApprovedPlan(store, approval) }) };
 }
 
 /** Returns the targets of the approved plan, if it has any. They limit the next scheduled run, unless that run needs no approval. */

@@ -10,10 +10,12 @@ import {
   triggerRequiresPlanApproval,
   type RunTrigger,
   type RunAdmissionVerdict,
+  type StoredPlanApproval,
 } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { ApprovalRecord } from '../../model/run/audit.ts';
+import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { deleteApproval, readApprovedPlan } from './approval.ts';
@@ -63,8 +65,18 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const admitted = limitAdmittedPlan(plan, request);
   await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(cluster, clusterStateLayout));
   await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(admitted, planLayout));
-  await context.record({ type: 'plan.made', plan: admitted, findings });
-  if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
+  const isApprovalUsed = usesApproval(runtime, state, trigger);
+  const record =
+    isApprovalUsed && approval !== undefined ? toApprovalRecord(approval, plan, getOriginalRunTrigger(trigger, state)) : undefined;
+  await context.record({ type: 'plan.made', plan: admitted, findings, ...omitUndefined({ approval: record }) });
+  if (isApprovalUsed) await deleteApproval(ports.store);
+}
+
+/** An operator needs no approval, so the approver is named only if the operator runs the plan that was approved. */
+function toApprovalRecord(approval: StoredPlanApproval & ApprovalRecord, plan: Plan, origin: RunTrigger): ApprovalRecord | undefined {
+  if (origin.kind === 'operator' && !referenceMatchesPlan(approval, plan)) return undefined;
+  const { digest, by, atMs, reason } = approval;
+  return { digest, atMs, ...omitUndefined({ by, reason }) };
 }
 
 /**

@@ -3,6 +3,7 @@
  * missing in older journals.
  */
 import type { AcceptedFinding } from './acceptance.ts';
+import type { ApprovalRecord } from './audit.ts';
 import type { PreRebootSummary } from '../cluster/node-summary.ts';
 import type { Finding } from './finding.ts';
 import type { GuestIdentity } from '../guests/guest.ts';
@@ -63,6 +64,10 @@ export type RunEvent =
       readonly accepted?: readonly AcceptedFinding[];
       /** The user who started the run, if known. */
       readonly by?: string;
+      /** The reason that this user gave (`--reason`). */
+      readonly reason?: string;
+      /** Set if the run was started with `systemctl start`, which does not reveal its user. */
+      readonly isDirectStart?: true;
       /** The settings that differ from their defaults, formatted for display. */
       readonly settings?: readonly string[];
       /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none, and up to 0.4.0. */
@@ -102,8 +107,8 @@ export type RunEvent =
       readonly hasOutdatedCeph?: true;
       readonly failed?: MachinePatchFailure;
     }
-  /** `findings` are the check results for the cluster state that the plan was made from. */
-  | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
+  /** `findings` are the check results for the cluster state that the plan was made from. `approval` is present if the run uses one. */
+  | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[]; readonly approval?: ApprovalRecord }
   /** The run has planned again, and `plan` replaces its plan. `added` describes what it does beyond that plan, apart from other packages. */
   | { readonly type: 'plan.revised'; readonly plan: Plan; readonly added: readonly string[] }
   /**

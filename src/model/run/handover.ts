@@ -15,4 +15,5 @@ export interface RollbackHandover {
   readonly approved?: string;
   readonly accepted?: readonly AcceptedFinding[];
   readonly by?: string;
+  readonly reason?: string;
 }

@@ -192,9 +192,9 @@ function createHostRemover(files: Files, config: Config, placeholders: Placehold
     );
 }
 
-/** Removes Proxmox VE accounts and the names of the people who started, paused or resumed the run. */
+/** Removes Proxmox VE accounts and the names of the people who approved, started, paused or resumed the run. */
 function createLoginRemover(files: Files, placeholders: Placeholders): (text: string) => string {
-  const callers = [...(files['journal.jsonl'] ?? '').matchAll(/"type":"run\.[a-z]+".*?"by":("(?:[^"\\]|\\.){1,1000}")/g)];
+  const callers = [...(files['journal.jsonl'] ?? '').matchAll(/(?:"type":"run\.[a-z]+"|"approval":\{).*?"by":("(?:[^"\\]|\\.){1,1000}")/g)];
   const logins = callers.map(([, quoted = '""']) =>
     quoted
       .slice(1, -1)
@@ -261,13 +261,14 @@ function cleanValue(value: unknown, clean: (text: string) => string, placeholder
   if (Array.isArray(value)) return value.map((item) => cleanValue(item, clean, placeholders, key));
   if (typeof value !== 'object' || value === null) return value;
   const isGuest = 'kind' in value && ('vmid' in value || value.kind === 'guest');
-  const isRunEvent = 'type' in value && String(value.type).startsWith('run.');
+  const isDecision = ('type' in value && String(value.type).startsWith('run.')) || key === 'approval' || key === 'handover';
   const isAcceptance = key === 'accepted';
   const isRejection = 'package' in value && 'reason' in value;
   const cleanField = (name: string, item: unknown): unknown => {
     if (typeof item !== 'string') return cleanValue(item, clean, placeholders, name);
     if (isGuest && name === 'name') return placeholders.replace('guest name', item);
-    if (name !== 'user' && !((isRunEvent || isAcceptance || isRejection) && name === 'by'))
+    if (isDecision && name === 'reason') return placeholders.replace('user-written text', item);
+    if (name !== 'user' && !((isDecision || isAcceptance || isRejection) && name === 'by'))
       return cleanValue(item, clean, placeholders, name);
     const [login = '', ...origin] = item.split(' from ');
     return [login === '' || isBuiltInLoginName(login) ? login : placeholders.replace('login', login), ...origin.map(clean)].join(' from ');

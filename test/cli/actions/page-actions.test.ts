@@ -230,7 +230,7 @@ test('shows an approved plan with its name and next start, and approves only pla
     return 'facts' in answer ? answer.facts : {};
   };
   const { approved, nextRunAtMs } = await facts();
-  assert.deepEqual({ approved, nextRunAtMs }, { approved: { digest: plan, by: 'anna@pam' }, nextRunAtMs: service.nextStartMs });
+  assert.deepEqual([approved?.digest, approved?.by, nextRunAtMs], [plan, 'anna@pam', service.nextStartMs]);
   await service.wishes({ wish: 'withdraw' });
   assert.equal((await facts()).approved, undefined);
 });

@@ -68,10 +68,10 @@ test('returns the approved plan, and shows its current digest even if it was sav
   const harness = await EngineHarness.create();
   const { store } = harness.runtime.ports;
   harness.disk.files.set('approved.json', JSON.stringify(approval));
-  assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab' });
+  assert.deepEqual(await readApprovedPlan(store), approval);
   const plan = buildTestPlan();
   harness.disk.files.set('plans/01-0123456789ab.json', JSON.stringify(toStored(plan, planLayout)));
-  assert.deepEqual(await readApprovedPlan(store), { digest: '0123456789ab', plan });
+  assert.deepEqual(await readApprovedPlan(store), { ...approval, plan });
   assert.deepEqual(await readApproval(store), { ...approval, digest: computePlanDigest(plan) });
 });
 
