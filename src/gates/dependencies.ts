@@ -154,6 +154,20 @@ export function listGuestsUsingMachineStorage(machine: MachineIdentity, cluster:
   );
 }
 
+/** Lists the guests that need this machine for their storage, and that their node starts when it boots. */
+export function listAutostartGuestsUsingMachineStorage(machine: MachineIdentity, cluster: StorageTopology): readonly GuestFacts[] {
+  if (!cluster.guests.known) return [];
+  return cluster.guests.value.filter(
+    (guest) =>
+      guest.vmid !== machine.vmid &&
+      !guest.template &&
+      guest.ha === undefined &&
+      guest.config.known &&
+      guest.config.value.onBoot &&
+      needsMachineForStorage(guest, machine, cluster),
+  );
+}
+
 /**
  * Returns the length of the longest chain of guests that this guest depends on for storage: 0 if no other guest serves its storage, 1
  * if one does, and so on. Guests with a greater depth are stopped earlier and started later.

@@ -14,6 +14,8 @@ export type MachineDependency = ProvidedService & {
 type ProvidedService =
   /** The machine is a storage server. `consumers` holds the display names of the running guests that have disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
+  /** The machine is a storage server, and `node` has booted and is about to start `consumers`, which have disks on it. */
+  | { readonly kind: 'autostart'; readonly node: string; readonly consumers: readonly string[] }
   /** The machine may be the server of a storage whose type is unknown. */
   | { readonly kind: 'unidentified-storage'; readonly storage: UnidentifiedStorage }
   /** The machine is the quorum device, or the router to it. `requiredVotes` is missing if no quorate node is reachable. */
@@ -86,6 +88,11 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
           transient: false,
         },
       ];
+    }
+    case 'autostart': {
+      const { node, consumers } = dependency;
+      const why = `it provides the storage for ${formatShortList(consumers)}, which ${node} is about to start after its boot`;
+      return [{ why, fix: `wait until ${node} has started its guests (systemctl status pve-guests)`, transient: true }];
     }
     case 'unidentified-storage': {
       const { storage } = dependency;

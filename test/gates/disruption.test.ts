@@ -13,6 +13,15 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
     { kind: 'storage', consumers: ['vm 101', 'ct 102'] },
     { kind: 'refuse', why: 'it provides the storage for vm 101 and ct 102', fix: 'shut those guests down or move their disks' },
   ],
+  [
+    'waits for a storage server while a booted node is about to start a consumer',
+    { kind: 'autostart', node: 'pve2', consumers: ['ct 102'] },
+    {
+      kind: 'wait',
+      why: 'it provides the storage for ct 102, which pve2 is about to start after its boot',
+      fix: 'wait until pve2 has started its guests (systemctl status pve-guests)',
+    },
+  ],
   ['allows a quorum device whose vote is not needed', { kind: 'quorum', remainingVotes: 2, requiredVotes: 2 }, proceed],
   [
     'waits while the vote of the quorum device is needed',

@@ -3,6 +3,7 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import {
   guestToMachineIdentity,
+  listAutostartGuestsUsingMachineStorage,
   listStoragesProvidedByMachine,
   listStoragesServedByMachine,
   listUnreadStorageFacts,
@@ -13,7 +14,7 @@ import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerd
 import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../../gates/routers.ts';
 import { listStoragesPossiblyServed } from '../../../gates/unidentified-storages.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -22,7 +23,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readBackupServerTasks, readFileServerDependencies, readImminentJobs } from './backup-servers.ts';
 import { listHaServices } from './ha-settled.ts';
-import { isGuestUp, withStartedGuests } from './live-guests.ts';
+import { isGuestUp, readNodeBootState, withStartedGuests } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
@@ -47,18 +48,37 @@ export async function readStorageDependencies(
   if (!machines.some((machine) => mayServeStorage(machine, context.getClusterState()))) return [];
   const observed = await withStartedGuests(fresh ?? (await refreshClusterState(context)).cluster, context);
   const cluster = await withCurrentStorageServers(observed, valueOrDefault(observed.guests, []).filter(isKnownToBeRunning), context);
+  const select = (list: typeof listGuestsUsingMachineStorage): readonly GuestFacts[] =>
+    [...new Set(machines.flatMap((machine) => list(machine, cluster)))].filter(
+      (guest) => chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'leave',
+    );
+  // The guest states that pvestatd broadcasts are up to ten seconds old. A guest that this run has stopped may still appear to be running,
+  // and one that its node has started after a boot may still appear to be stopped.
+  const mayBeStopped = (guest: GuestFacts): boolean => !mayGuestBeRunning(guest) || wasStoppedByRun(guest, context);
+  const autostartGuests = select(listAutostartGuestsUsingMachineStorage).filter(mayBeStopped);
+  const pendingStarts = await readPendingAutostarts(autostartGuests, context);
+  if (pendingStarts.length > 0) return pendingStarts;
   const consumers: string[] = [];
-  for (const guest of new Set(machines.flatMap((machine) => listGuestsUsingMachineStorage(machine, cluster)))) {
-    if (exceptVmids.includes(guest.vmid) || chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
-    // The guest states that pvestatd broadcasts are up to ten seconds old, so a guest that this run has stopped may still appear to be
-    // running.
-    if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
+  for (const guest of new Set([...select(listGuestsUsingMachineStorage), ...autostartGuests])) {
+    if (exceptVmids.includes(guest.vmid)) continue;
+    if (!mayBeStopped(guest) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
   }
   const unidentified = listStoragesPossiblyServed(machines, cluster, context.runtime.config);
   return [
     knownValue({ kind: 'storage', consumers }),
     ...unidentified.map((storage) => knownValue({ kind: 'unidentified-storage', storage } as const)),
   ];
+}
+
+/** Reads which of these guests are on a node that has booted and has not finished starting its guests. */
+async function readPendingAutostarts(guests: readonly GuestFacts[], context: RunContext): Promise<Dependencies> {
+  const dependencies: QueryResult<MachineDependency>[] = [];
+  for (const node of new Set(guests.map((guest) => guest.node))) {
+    if (!(await readNodeBootState(node, context)).startsGuests) continue;
+    const consumers = guests.filter((guest) => guest.node === node).map(formatGuestTitle);
+    dependencies.push(knownValue({ kind: 'autostart', node, consumers }));
+  }
+  return dependencies;
 }
 
 function mayServeStorage(machine: MachineIdentity, cluster: ClusterState): boolean {
