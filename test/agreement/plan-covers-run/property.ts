@@ -35,6 +35,8 @@ export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Pr
   return [...violations.map((text) => `${text}, when ${description} after the approval`), ...later];
 }
 
+const noDialog: Announcement = { view: 'the web UI, which offers no start,', interrupted: '', possible: '' };
+
 async function announceAndRun(program: SimulatedProgram, command: readonly string[], meanwhile?: () => Promise<void>) {
   const { out, err } = await program.calls(command);
   const plan = parsePlanText(`${out}${err}`);
@@ -46,7 +48,9 @@ async function announceAndRun(program: SimulatedProgram, command: readonly strin
   program.startedByTimer = true;
   await program.runs();
   program.startedByTimer = false;
-  const announcements = [plan, notice, dialog ?? { view: 'the web UI, which offers no start,', interrupted: '' }];
+  // The web UI starts no blocked plan. The timer may still run it, because it waits for a backup or another obstacle to pass.
+  const missingDialog = `${out}${err}`.includes('A run cannot start') ? [] : noDialog;
+  const announcements = [plan, notice, dialog ?? missingDialog].flat();
   const unannounced = listInterruptedMachines(program).flatMap((name) =>
     announcements.flatMap(({ view, interrupted }) => (mentions(interrupted, name) ? [] : `${name} went down, but ${view} did not say so`)),
   );
@@ -84,18 +88,19 @@ function listGroundlessWarnings(announcement: Announcement | undefined, { world,
     const canCauseRestart = apt.pending.some(
       ({ origin, changelog, requestsReboot }) => /security/i.test(origin) || changelog.length > 0 || requestsReboot,
     );
-    return canCauseRestart || hasUpdateCommand(name, config)
+    return canCauseRestart || hasUpdateCommand(name, world.spec, config)
       ? []
       : `${announcement.view} says that ${name} may restart, but no update of it can cause that`;
   });
 }
 
 /** An `update` command belongs to the entry of one guest or machine, so that entry's key is the VMID or the name. */
-function hasUpdateCommand(name: string, config: string): boolean {
+function hasUpdateCommand(name: string, world: WorldSpec, config: string): boolean {
   const { guests, machines } = parseEntries(config);
   const vmid = /^(?:vm|ct) (\d+)$/.exec(name)?.[1];
+  const keys = vmid === undefined ? [name] : [vmid, world.guests?.[vmid]?.name];
   return Object.entries({ ...guests?.patch, ...machines }).some(
-    ([key, entry]) => entry.update !== undefined && [key, String(entry.vmid)].includes(vmid ?? name),
+    ([key, entry]) => entry.update !== undefined && (keys.includes(key) || keys.includes(String(entry.vmid))),
   );
 }
 
