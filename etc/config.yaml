@@ -5,10 +5,19 @@
 # Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 
 # When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a
-# list. Without it, the timer fires on Sunday at 04:00. Turn the timer on once with
+# list. Without it and without `schedules`, the timer fires on Sunday at 04:00. Turn the timer on once with
 # `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.
 # (list of texts)
 #schedule: []
+
+# Further schedules, each under a name that you choose, such as
+# `nightly: {schedule: daily 03:00, targets: type:ct}`. `schedule` gives the times. `targets` or `stages` limit
+# the run, as they do for `proxroll run`. `upgrade`, `reboot`, `windows`, `timer` and `announce_runs` override
+# the top-level keys. Here, `reboot` also applies to guests and other machines. If a machine has its own
+# `upgrade` or `reboot`, the value that does less applies. With named schedules, there is no run on Sunday
+# unless the top-level `schedule` asks for it. See `docs/schedule.md`.
+# (mapping to settings of its own)
+#schedules: {}
 
 # When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in
 # `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only

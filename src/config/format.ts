@@ -92,7 +92,16 @@ export function summarizeConfig(config: Config): readonly string[] {
   const defaults = configSchema.parse({});
   const others = listChangedSettings({
     ...config,
-    ...{ schedule: [], windows: [], time_zone: defaults.time_zone, nodes: {}, machines: {}, certificates: {}, exporters: {} },
+    ...{
+      schedule: [],
+      schedules: {},
+      windows: [],
+      time_zone: defaults.time_zone,
+      nodes: {},
+      machines: {},
+      certificates: {},
+      exporters: {},
+    },
     guests: defaults.guests,
     receivers: defaults.receivers,
   });
@@ -105,6 +114,7 @@ export function summarizeConfig(config: Config): readonly string[] {
     ...(schedule.length > 0 && windows.length === 0
       ? []
       : [`When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${zone}`}`]),
+    ...summarizeNamedSchedules(config, zone),
     ...summarizeNodes(config),
     `Guests of a node that reboots: ${formatTruncatedList(listPolicies(guests))}`,
     ...summarizeGuestPatching({ guests }),
@@ -115,6 +125,13 @@ export function summarizeConfig(config: Config): readonly string[] {
     `Notifications to: ${formatReceivers(receivers)}`,
     ...(others.length === 0 ? [] : [`Other changed settings: ${formatTruncatedList(others)}`]),
   ];
+}
+
+function summarizeNamedSchedules({ schedules }: Config, zone: string): readonly string[] {
+  return Object.entries(schedules).map(([name, { schedule, ...settings }]) => {
+    const times = parseSchedule(schedule).map(formatScheduledStart).join('; ');
+    return `Schedule ${name} starts: ${times}, ${zone}${Object.keys(settings).length === 0 ? '' : `, with ${formatInlineYaml(settings)}`}`;
+  });
 }
 
 function listPolicies({ policy: { all = 'migrate', ...others } }: Config['guests']): readonly string[] {

@@ -2,6 +2,7 @@
 import { formatShortList } from '../model/text/format.ts';
 import { createWallClock, minutesPerDay } from '../model/time/maintenance-window.ts';
 import { formatScheduledStart, listWallClockStarts, type ScheduledStart } from '../model/time/schedule.ts';
+import { findInstantMs } from '../model/time/schedule-times.ts';
 import type { ScheduleIssue } from './schedule-checks.ts';
 
 /** A year includes both changes of daylight saving time. */
@@ -31,7 +32,7 @@ export function findScheduledStartIssues(
   const nowMinute = toWallClock(nowMs);
   const isCompared = (minute: number) => minute > nowMinute + marginMinutes && minute <= nowMinute + comparedMinutes;
   const wanted = listWallClockStarts(start, nowMinute * 60_000).filter(isCompared);
-  const skipped = wanted.filter((minute) => !existsOnWallClock(minute, toWallClock));
+  const skipped = wanted.filter((minute) => findInstantMs(minute, toWallClock) === undefined);
   const actual = systemdStartsMs?.map(toWallClock).filter(isCompared);
   const missing = actual === undefined ? [] : wanted.filter((minute) => !actual.includes(minute) && !skipped.includes(minute));
   const extra = (actual ?? []).filter((minute, index, all) => !wanted.includes(minute) || all.indexOf(minute) !== index);
@@ -51,14 +52,6 @@ export function findScheduledStartIssues(
         ]),
   ];
   return headlines.map((headline) => ({ severity: 'note', key: 'schedule', headline }));
-}
-
-/** Tries the offsets from UTC that apply a day earlier and a day later. A skipped time fits neither. */
-function existsOnWallClock(minute: number, toWallClock: (ms: number) => number): boolean {
-  return [minute - minutesPerDay, minute + minutesPerDay].some((nearby) => {
-    const offset = toWallClock(nearby * 60_000) - nearby;
-    return toWallClock((minute - offset) * 60_000) === minute;
-  });
 }
 
 function formatWallClockMinute(minute: number): string {

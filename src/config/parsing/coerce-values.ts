@@ -22,7 +22,7 @@ const maxRounds = 5;
 
 /** Returns the raw configuration with its values converted to fit the schema. Real mistakes are left for the schema to report. */
 export function coerceConfigValues(value: unknown): unknown {
-  let config = expandWholeDayWindows(splitHostUrls(expandPatchAll(value)));
+  let config = expandAllWholeDayWindows(splitHostUrls(expandPatchAll(value)));
   for (let round = 0; round < maxRounds; round++) {
     const issues = configSchema.safeParse(config).error?.issues ?? [];
     const next = applyChanges(config, collectChanges(issues, config));
@@ -94,7 +94,7 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   if (issue.path.join('.') === 'guests' && typeof rawValue === 'string') return { policy: { all: rawValue } };
   if (issue.path.join('.') === 'guests.policy' && typeof rawValue === 'string') return { all: rawValue };
   // The schedule and the maintenance windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
-  if (expected === 'array' && timeKeys.has(issue.path[0]) && isYamlMapping(rawValue))
+  if (expected === 'array' && timeKeys.has(issue.path[issue.path[0] === 'schedules' ? 2 : 0]) && isYamlMapping(rawValue))
     return Object.entries(rawValue).map((entry) => entry.join(' '));
   // An exporter may list its machines directly, as in `node: [nas, pve1]`.
   if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isYamlMapping(rawValue) && rawValue !== null)
@@ -158,7 +158,13 @@ function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boo
  * Matches the keys whose value must not be split into a list at commas, because a single entry can contain one, as in the maintenance
  * window `sat,sun 04:00-08:00`.
  */
-const keysWithCommasPattern = /^(schedule|windows)$|\.checks$/;
+const keysWithCommasPattern = /^(schedules\.[^.]+\.)?(schedule|windows)$|\.checks$/;
+
+function expandAllWholeDayWindows(config: unknown): unknown {
+  if (!isYamlMapping(config) || !isYamlMapping(config['schedules'])) return expandWholeDayWindows(config);
+  const schedules = Object.entries(config['schedules']).map(([name, entry]) => [name, expandWholeDayWindows(entry)] as const);
+  return expandWholeDayWindows({ ...config, schedules: Object.fromEntries(schedules) });
+}
 
 /**
  * Turns `windows: weekends` into a window that covers those whole days. This is done only if no entry has times, because YAML splits the

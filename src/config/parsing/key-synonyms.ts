@@ -5,7 +5,7 @@
 
 /** Maps a key to its synonyms. A synonym applies in every section or entry that has that key. */
 export const keySynonyms: Readonly<Record<string, string>> = {
-  schedule: 'cron when on_calendar start_time run_at time day days interval frequency',
+  schedule: 'cron when at on_calendar start_time run_at time times day days interval frequency',
   windows: 'window maintenance_window maintenance_windows patch_window',
   time_zone: 'tz',
   nodes: 'node by_node per_node node_settings',

@@ -190,7 +190,7 @@ function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: u
   if (typeof value !== 'string') return '';
   const suggestion = findClosestMatch(value, listChoices(issue) ?? []);
   if (suggestion !== undefined) return `: did you mean ${suggestion}?`;
-  if (path[0] === 'schedule' || path[0] === 'windows') return '';
+  if (/^(schedules\.[^.]+\.)?(schedule|windows)\b/.test(path.join('.'))) return '';
   if (value.startsWith('~/') && requiresAbsolutePath(issue)) return `: write /root${value.slice(1)}`;
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
 }
@@ -257,6 +257,9 @@ export const configValueExamples: Readonly<Record<string, string>> = {
   ssh_port_by_node: '{ pve1: 2222 }',
   schedule: "['sun 04:00']",
   'schedule.*': "'sun 04:00'",
+  schedules: '{ nightly: { schedule: daily 03:00, stages: [guests] } }',
+  'schedules.*': '{ schedule: daily 03:00, stages: [guests] }',
+  'schedules.*.schedule': "['daily 03:00']",
   windows: "['sun 03:00-07:00']",
   'windows.*': "'sun 03:00-07:00'",
   hooks: '{ drain: { for: nodes, before: /usr/local/sbin/drain } }',

@@ -49,7 +49,8 @@ const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = 
  */
 export function findValueHint(path: readonly string[], value: unknown, parent: unknown): string | undefined {
   if (typeof value !== 'string' && typeof value !== 'boolean') return undefined;
-  const key = (Array.isArray(parent) ? path.slice(0, -1) : path).join('.');
+  // The keys of a named schedule get the hints of the top-level keys.
+  const key = (Array.isArray(parent) ? path.slice(0, -1) : path).join('.').replace(/^schedules\.[^.]+\./, '');
   const text = String(value);
   const [, , hint] = hints.find(([keyPattern, valuePattern]) => keyPattern.test(key) && valuePattern.test(text)) ?? [];
   if (hint !== undefined) return hint;

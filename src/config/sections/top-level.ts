@@ -1,8 +1,7 @@
 /** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { z } from 'zod';
 import { redundancySystems } from '../../model/cluster/storage-redundancy.ts';
-import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
-import { parseScheduleEntry } from '../../model/time/schedule.ts';
+import type { RunSchedule } from '../../model/run/run-schedule.ts';
 import { certificateSchema } from './certificates.ts';
 import { exportersSchema, prometheusSchema } from './exporters.ts';
 import { holdPathsSchema, machineSchema } from './machines.ts';
@@ -18,6 +17,7 @@ import { alertmanagerSchema } from './alertmanager.ts';
 import type { Rollback } from '../../model/run/rollback.ts';
 import type { KernelWaitPolicy } from '../../model/cluster/kernel-waits.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
+import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -30,28 +30,13 @@ const storageServersSchema = z
 const webAddressRequirement = 'must be auto, or the URL of the Proxmox VE web interface, such as https://pve.example.org:8006';
 
 export const keysSchema = z.strictObject({
-  schedule: z
-    .array(
-      z
-        .string()
-        .refine(
-          (text) => parseScheduleEntry(text) !== undefined,
-          'must be days and a time, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`',
-        ),
-    )
+  schedule: startTimesSchema
     .default([])
     .describe(
-      'When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a list. Without it, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.',
+      'When the timer starts a run, such as `sun 04:00`, `weekends 03:00` or `first sunday 04:00`; one entry or a list. Without it and without `schedules`, the timer fires on Sunday at 04:00. Turn the timer on once with `systemctl enable --now proxroll.timer`; after that, a change takes effect when the file is saved.',
     ),
-  windows: z
-    .array(
-      z
-        .string()
-        .refine(
-          (text) => parseMaintenanceWindow(text) !== undefined,
-          'must be days and times, such as `sat,sun 04:00-08:00` or `mon-fri 22:00-02:00`',
-        ),
-    )
+  schedules: schedulesSchema,
+  windows: windowsSchema
     .default([])
     .describe(
       'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`, with the same words for days as in `schedule`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any time.',
@@ -115,7 +100,7 @@ export const keysSchema = z.strictObject({
       'The URL of the Proxmox VE web interface, used for links in notifications and alerts, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web UI (`proxroll web on`) uses the same host name.',
     ),
   upgrade: enumKey(
-    ['full', 'security', 'none'],
+    upgradeModes,
     'full',
     'What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only updates that come from a security repository or from Proxmox, or whose changelog names a CVE, with their dependencies and the packages in `upgrade_also`. Plans and reports say what was skipped. `none`: nothing, to reboot only.',
   ),
@@ -177,7 +162,7 @@ export const keysSchema = z.strictObject({
     'How many days `lead_node` must run a kernel without a crash and without getting worse. With a weekly timer, up to 6 means that the other nodes follow in the next run.',
   ),
   timer: enumKey(
-    ['any-plan', 'approved-plans'],
+    timerModes,
     'any-plan',
     'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the difference; with `on_repository_change: continue`, a change in the packages is accepted.',
   ),
@@ -316,6 +301,8 @@ type WithRunPurpose = {
   readonly kernelPolicy?: KernelWaitPolicy;
   /** What `proxroll rollback` takes back. The engine sets this too. */
   readonly rollback?: Rollback;
+  /** The named schedule whose settings have been applied. */
+  readonly runSchedule?: RunSchedule;
 };
 
 export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose;

@@ -1,0 +1,63 @@
+/** Lists the schedules of a configuration, and applies the settings of one of them. */
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { defaultScheduleName, type RunSchedule } from '../model/run/run-schedule.ts';
+import type { NodeEntry } from './sections/nodes.ts';
+import type { Config } from './sections/top-level.ts';
+
+export interface Schedule {
+  readonly name: string;
+  /** The start times, as they are written in the configuration. */
+  readonly times: readonly string[];
+  /** What a named schedule overrides. It is missing for the default schedule. */
+  readonly settings?: RunSchedule;
+  /** The configuration that applies to its runs. */
+  readonly config: Config;
+}
+
+/** The time in the packaged `proxroll.timer`. */
+const packagedTime = 'sun 04:00';
+
+export function hasNamedSchedules({ schedules }: Pick<Config, 'schedules'>): boolean {
+  return Object.keys(schedules).length > 0;
+}
+
+/**
+ * Lists the schedules in the order in which they run if they coincide. The default schedule comes first. It is left out if there are named
+ * schedules and the top-level `schedule` is not set.
+ */
+export function listSchedules(config: Config): readonly Schedule[] {
+  const named = Object.entries(config.schedules).map(([name, { schedule: times, announce_runs, ...overrides }]): Schedule => {
+    const settings = { name, ...omitUndefined(overrides) };
+    const own = { ...applyRunSchedule(config, settings), schedule: times, announce_runs: announce_runs ?? config.announce_runs };
+    return { name, times, settings, config: own };
+  });
+  if (named.length > 0 && config.schedule.length === 0) return named;
+  return [{ name: defaultScheduleName, times: config.schedule.length === 0 ? [packagedTime] : config.schedule, config }, ...named];
+}
+
+export function findSchedule(config: Config, name: string): Schedule | undefined {
+  return listSchedules(config).find((schedule) => schedule.name === name);
+}
+
+/** Returns the configuration that applies to a plan or a run with these settings. Targets and stages are applied to the `Runtime`. */
+export function applyRunSchedule(config: Config, schedule: RunSchedule | undefined): Config {
+  if (schedule === undefined) return config;
+  const { upgrade = config.upgrade, reboot = config.reboot, windows = config.windows, timer = config.timer } = schedule;
+  const nodes = Object.entries(config.nodes).map(([node, own]): [string, NodeEntry] => [
+    node,
+    omitUndefined({
+      ...own,
+      upgrade: keepIfNarrower(upgradesByExtent, own.upgrade, schedule.upgrade),
+      reboot: keepIfNarrower(rebootsByExtent, own.reboot, schedule.reboot),
+    }),
+  ]);
+  return { ...config, upgrade, reboot, windows: [...windows], timer, nodes: Object.fromEntries(nodes), runSchedule: schedule };
+}
+
+const upgradesByExtent = ['none', 'security', 'full'] as const;
+const rebootsByExtent = ['never', 'when-needed', 'always'] as const;
+
+/** A machine's own setting protects it from a schedule, and a schedule's setting limits all of its machines. */
+function keepIfNarrower<Own extends string>(byExtent: readonly string[], own: Own | undefined, limit: string | undefined): Own | undefined {
+  return own === undefined || limit === undefined || byExtent.indexOf(own) <= byExtent.indexOf(limit) ? own : undefined;
+}

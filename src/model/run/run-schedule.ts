@@ -1,0 +1,29 @@
+/** Describes the named schedule that a plan or a run belongs to. */
+
+/** The name of the schedule that the top-level keys describe. Plans and runs that record no schedule use its settings. */
+export const defaultScheduleName = 'default';
+
+/**
+ * The settings that a named schedule overrides. A run stores them, so that it keeps them even if the schedule is edited or removed. A
+ * missing setting is taken from the top level of the configuration.
+ */
+export interface RunSchedule {
+  readonly name: string;
+  readonly targets?: readonly string[];
+  /** The names that `--stage` takes. */
+  readonly stages?: readonly string[];
+  readonly upgrade?: 'full' | 'security' | 'none';
+  readonly reboot?: 'when-needed' | 'always' | 'never';
+  readonly windows?: readonly string[];
+  readonly timer?: 'any-plan' | 'approved-plans';
+}
+
+/** Returns the name of the schedule whose settings a plan or a run uses. */
+export function getScheduleName({ schedule }: { readonly schedule?: RunSchedule | undefined }): string {
+  return schedule?.name ?? defaultScheduleName;
+}
+
+/** Returns where a schedule keeps a file in the state directory. The default schedule uses the paths of earlier releases. */
+export function getScheduleFilePath(schedule: string, file: string): string {
+  return schedule === defaultScheduleName ? file : `schedules/${schedule}/${file}`;
+}
