@@ -6,11 +6,14 @@ import { z } from 'zod';
 import { readJsonFile } from '../../engine/json-file.ts';
 import { notificationKinds, notificationSeverities, type Alarm } from '../../model/notifications/message.ts';
 import type { StateStore } from '../../ports/store.ts';
+import { claimWarnings, type WarningReport } from './warning-log.ts';
 
-/** Neither method rejects, because a notification must not make a run fail. */
+/** No method rejects, because a notification must not make a run fail. */
 export interface AlarmLog {
   add(run: string, alarm: Alarm): Promise<void>;
   read(run: string): Promise<readonly Alarm[]>;
+  /** Returns whether a message with these warnings is due. If the record fails, every warning is. */
+  claimWarnings(report: WarningReport): Promise<boolean>;
 }
 
 const alarmsSchema = z.array(z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }));
@@ -32,6 +35,11 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
       read(run).catch((error: unknown) => {
         onError(error);
         return [];
+      }),
+    claimWarnings: (report) =>
+      claimWarnings(store, report).catch((error: unknown) => {
+        onError(error);
+        return report.isSentAnyway || report.warnings.length > 0;
       }),
   };
 }

@@ -18,9 +18,11 @@ import type { Notifier } from '../../notifications/notifier.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
 import { buildLostDrainReleaseNotification, buildLostDrainReminderNotification } from '../../notifications/drain-messages.ts';
-import { getRunOutcome, markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, isIdleRun, markIfInterrupted } from '../../engine/journal/outcome.ts';
 import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
 import type { AlarmLog } from './alarm-log.ts';
+import type { Warning } from './warning-log.ts';
+import { isEmptyPlan } from '../../model/plan/plan.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -67,6 +69,23 @@ export function createNotificationListener(
     if (state.run === begunHere) sendAfter([]);
     else pending = pending.then(() => alarms.read(state.run)).then(sendAfter);
   };
+  /** Calls `deliver` only if the warnings of a message that has nothing else to say are due. */
+  const notifyIfDue = (message: NotificationMessage, warnings: readonly Warning[], deliver: () => void): void => {
+    pending = pending.then(async () => {
+      if (await alarms.claimWarnings({ message, warnings, isSentAnyway: false })) deliver();
+    });
+  };
+  const notifyFinish = (message: NotificationMessage, left: readonly string[], state: RunState): void => {
+    const warnings = [
+      ...left.map((text) => ({ subject: '', text })),
+      ...state.warnings.map(({ subject, headline }) => ({ subject, text: headline })),
+    ];
+    // After an earlier process, somebody may be waiting for the end of the run.
+    if (isIdleRun(state) && state.run === begunHere) return notifyIfDue(message, warnings, () => notifyEnd(message, state));
+    notifyEnd(message, state);
+    if (state.trigger === 'timer')
+      pending = pending.then(async () => void (await alarms.claimWarnings({ message, warnings, isSentAnyway: true })));
+  };
   const recordAlarm = (message: NotificationMessage, { run }: RunState): void => {
     pending = pending.then(() => alarms.add(run, message));
   };
@@ -83,7 +102,11 @@ export function createNotificationListener(
       if (isRunOver(state)) {
         // A pause that a cancellation has overtaken must not be the last thing that its receivers hear.
         notifyPause();
-        return notifyEnd(buildJournalEventNotification(entry, state), state);
+        const message = buildJournalEventNotification(entry, state);
+        const { event } = entry;
+        return message !== undefined && event.type === 'run.finished'
+          ? notifyFinish(message, event.left, state)
+          : notifyEnd(message, state);
       }
       if (pause !== undefined) pause.state = state;
       if (entry.event.type !== 'run.paused') return notify(buildJournalEventNotification(entry, state));
@@ -97,7 +120,10 @@ export function createNotificationListener(
     },
     onUpcomingRun: (run, clusterState) => {
       onClusterState(clusterState);
-      notify(buildUpcomingRunNotification(origin, clock.now(), run));
+      const message = buildUpcomingRunNotification(origin, clock.now(), run);
+      if (!isEmptyPlan(run.plan)) return notify(message);
+      const warnings = message.facts.map(({ name, value }) => ({ subject: name, text: value }));
+      notifyIfDue(message, warnings, () => notify(message));
     },
     onOperatorNeeded: (state, occasion) => {
       const message = buildStillPausedNotification(state, clock.now(), occasion);

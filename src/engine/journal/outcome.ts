@@ -1,4 +1,5 @@
 /** Decides the outcome of a run and of each finished turn. No other code may conclude that a run or a machine has succeeded or failed. */
+import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import type { RunOutcome, TurnOutcome } from '../../model/run/outcome.ts';
 import { isPausedForMaintenance } from './drained-node.ts';
@@ -21,6 +22,12 @@ export function getRunOutcome(state: FailureFacts & Pick<RunState, 'phase' | 'pa
     default:
       return state.phase satisfies never;
   }
+}
+
+/** Returns true if the timer started the run, and it finished without a pause because there was nothing to do. */
+export function isIdleRun(state: RunState): boolean {
+  const { trigger, plan, pauses } = state;
+  return trigger === 'timer' && plan !== undefined && isEmptyPlan(plan) && pauses.length === 0 && getRunOutcome(state) === 'finished';
 }
 
 /** Adds what the journal cannot show: whether a process is still executing the run. */

@@ -9,6 +9,8 @@ import { readCancelRequest } from '../lifecycle/control-requests.ts';
 import { listRunFolders } from './counter.ts';
 import { readStepProgress } from './progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal, readJournalText } from './journal.ts';
+import { getRunOutcome, isIdleRun } from './outcome.ts';
+import { readRunHeader, type RunHeader } from './run-header.ts';
 import { isRunOver, type RunState } from './run-state.ts';
 
 /** Generates an id such as `20261122-0400-3fa9` (in UTC), which is valid in unit names and paths. */
@@ -59,14 +61,19 @@ const partialReadBytes = 256 * 1024;
 
 /** Checks whether the journal's last line ends the run. If the result is false, the caller must read the whole journal to be sure. */
 async function endsWithFinalEvent(store: StateStore, run: string): Promise<boolean> {
+  const { type } = (await readLastEvent(store, run)) ?? {};
+  return type === 'run.finished' || type === 'run.abandoned';
+}
+
+/** Returns `undefined` if the last line is incomplete, damaged or very long. */
+async function readLastEvent(store: StateStore, run: string): Promise<{ readonly type?: unknown; readonly patched?: unknown } | undefined> {
   const text = (await store.readPart(getJournalPath(run), 'end', partialReadBytes)) ?? '';
   const last = text.slice(text.lastIndexOf('\n', text.length - 2) + 1);
-  if (!last.startsWith('{"v":') || !last.endsWith('}\n')) return false;
+  if (!last.startsWith('{"v":') || !last.endsWith('}\n')) return undefined;
   try {
-    const { event } = JSON.parse(last) as { readonly event?: { readonly type?: unknown } };
-    return event?.type === 'run.finished' || event?.type === 'run.abandoned';
+    return (JSON.parse(last) as { readonly event?: { readonly type?: unknown } }).event;
   } catch {
-    return false;
+    return undefined;
   }
 }
 
@@ -121,18 +128,23 @@ export async function readLatestAndUnfinishedRuns(store: StateStore): Promise<re
 /** The number of previous runs that are used to estimate typical durations. */
 const earlierRunCount = 10;
 
-/** Returns the runs that immediately preceded the given one, oldest first. Damaged runs are omitted. */
+/**
+ * Returns the runs that preceded the given one, oldest first. Damaged runs are omitted. Each schedule counts separately, so that nightly
+ * runs of the guests do not displace the last runs of the nodes.
+ */
 export async function readEarlierRuns(store: StateStore, run: string): Promise<readonly RunState[]> {
   const runs = await listRuns(store);
   const index = runs.includes(run) ? runs.indexOf(run) : runs.length;
   const states: RunState[] = [];
-  let counted = 0;
+  const counts = new Map<string | undefined, number>();
   for (const name of runs.slice(0, index).reverse()) {
+    const { schedule } = await readRunHeader(store, name);
+    const counted = counts.get(schedule) ?? 0;
+    if (counted === earlierRunCount) continue;
     const stored = await readRun(store, name);
     if (stored.readable) states.unshift(stored.state);
-    // Drain runs yield no estimates, so draining each node of a large cluster must not displace the runs that do.
-    if (!stored.readable || stored.state.manualNode === undefined) counted++;
-    if (counted === earlierRunCount) break;
+    // Drains and idle runs yield no estimates, so they must not displace the runs that do.
+    if (!stored.readable || (stored.state.manualNode === undefined && !isIdleRun(stored.state))) counts.set(schedule, counted + 1);
   }
   return states;
 }
@@ -166,22 +178,58 @@ export async function removeStaleResumeMarker(store: StateStore): Promise<RunSta
   return found.state;
 }
 
+/** This many idle runs are kept for each schedule, which is a week of nights. */
+const keptIdleRuns = 7;
+
 /**
- * Deletes finished runs that are not among the newest `keep` runs or that started before `beforeMs`. The newest run and all unfinished or
- * damaged runs are always kept.
+ * Deletes ended runs that are not among the newest `keep` runs or that started before `beforeMs`. Each schedule counts separately, and so
+ * do its idle runs. The newest run, each schedule's last success, and all unfinished or damaged runs are always kept.
  */
 export async function deleteOldRuns(
   store: StateStore,
   { keep, beforeMs }: { readonly keep: number; readonly beforeMs: number },
 ): Promise<void> {
-  const runs = await listRuns(store);
-  const tooMany = Math.max(0, runs.length - keep);
-  for (const [index, run] of runs.slice(0, -1).entries()) {
-    const stored = await readRun(store, run);
-    if (!stored.readable) continue;
-    if (index >= tooMany && stored.state.beganAtMs >= beforeMs) return;
-    if (isRunOver(stored.state)) await store.remove(`runs/${run}`);
+  const headers = await listRunHeaders(store);
+  const firstRecent = headers.findIndex(({ beganAtMs = -Infinity }) => beganAtMs >= beforeMs);
+  const counts = new Map<string, number>();
+  const expired: RunHeader[] = [];
+  for (const [index, header] of [...headers.entries()].reverse()) {
+    const isIdle = await isStoredRunIdle(store, header);
+    const group = `${isIdle}/${header.schedule ?? ''}`;
+    const count = (counts.get(group) ?? 0) + 1;
+    counts.set(group, count);
+    const isTooOld = firstRecent === -1 || index < firstRecent;
+    if (index < headers.length - 1 && (isTooOld || count > (isIdle ? Math.min(keep, keptIdleRuns) : keep))) expired.unshift(header);
   }
+  for (const { run, schedule } of expired) {
+    const stored = await readRun(store, run);
+    if (!stored.readable || !isRunOver(stored.state)) continue;
+    const ofSchedule = schedule === undefined ? [] : headers.filter((header) => header.schedule === schedule);
+    if ((await findLastSuccess(store, ofSchedule))?.run !== run) await store.remove(`runs/${run}`);
+  }
+}
+
+async function isStoredRunIdle(store: StateStore, { run, trigger }: RunHeader): Promise<boolean> {
+  const { patched } = (trigger === 'timer' ? await readLastEvent(store, run) : undefined) ?? {};
+  if (!Array.isArray(patched) || patched.length > 0) return false;
+  const stored = await readRun(store, run);
+  return stored.readable && isIdleRun(stored.state);
+}
+
+/** Lists the runs in the order in which they began. */
+export async function listRunHeaders(store: StateStore): Promise<readonly RunHeader[]> {
+  const headers: RunHeader[] = [];
+  for (const run of await listRuns(store)) headers.push(await readRunHeader(store, run));
+  return headers;
+}
+
+/** Returns the newest of these runs that finished without a failure. */
+export async function findLastSuccess(store: StateStore, runs: readonly RunHeader[]): Promise<RunState | undefined> {
+  for (const { run } of [...runs].reverse()) {
+    const stored = await readRun(store, run);
+    if (stored.readable && getRunOutcome(stored.state) === 'finished') return stored.state;
+  }
+  return undefined;
 }
 
 /**

@@ -50,6 +50,8 @@ export interface NotificationMessage {
   readonly cluster: string;
   readonly host: string;
   readonly run?: string;
+  /** The name of the schedule that the message is about. */
+  readonly schedule?: string;
   readonly atMs: number;
   /** A short headline without a full stop, such as `run paused at pve2 drain`. */
   readonly outcome: string;

@@ -1,0 +1,79 @@
+/** A scheduled run with nothing to do is silent, unless it has a warning that has not been reported. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
+import { Exit } from '../../src/cli/exit-codes.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const dayMs = 86_400_000;
+
+async function createSite(config = '') {
+  const guests = {
+    110: { kind: 'lxc', name: 'shop', on: 'pve1', inside: {} },
+    111: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: {} },
+  } as const;
+  const program = await SimulatedProgram.make({
+    world: { name: 'home', nodes: { pve1: {} }, guests },
+    ownNode: 'pve1',
+    config: `schedule: daily 03:00\nreceivers: { us: { kind: mail, to: [root] } }\nguests.patch: { type:ct: true }\n${config}`,
+    mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
+  });
+  program.startedByTimer = true;
+  const sent: string[] = [];
+  program.onTold = (_receiver, { outcome }) => void sent.push(outcome);
+  /** Returns the headlines of that night's messages. */
+  const runNight = async (): Promise<readonly string[]> => {
+    await program.clock.pass(dayMs);
+    assert.equal(await program.runs(), Exit.ok, program.log);
+    return sent.splice(0);
+  };
+  const publishUpdate = (vmid: number): void => {
+    const { apt } = program.world.guest(vmid).inside ?? assert.fail();
+    apt.pending.push(toSimPendingPackage({ name: 'nano', from: '8.4-1', to: '8.4-2' }, apt.installed));
+  };
+  return { program, runNight, publishUpdate };
+}
+
+test('sends nothing for a scheduled run with nothing to do, but reports a manual one', async () => {
+  const { program, runNight, publishUpdate } = await createSite();
+  assert.deepEqual(await runNight(), []);
+  publishUpdate(110);
+  assert.deepEqual(await runNight(), ['started: 1 guest', '1 guest patched']);
+  assert.deepEqual(await runNight(), []);
+  program.startedByTimer = false;
+  assert.deepEqual(await runNight(), ['nothing to do']);
+});
+
+test('reports a lasting warning once a week, and a new or returning one at once', async () => {
+  const { program, runNight } = await createSite();
+  const [shop, wiki] = [program.world.guest(110), program.world.guest(111)];
+  shop.status = 'stopped';
+  const counts: number[] = [];
+  for (let night = 0; night < 8; night++) counts.push((await runNight()).length);
+  assert.deepEqual(counts, [1, 0, 0, 0, 0, 0, 0, 1]);
+  wiki.status = 'stopped';
+  assert.match((await runNight()).join(), /ct 110 \(shop\) and ct 111 \(wiki\) skipped/);
+  wiki.status = 'running';
+  assert.deepEqual(await runNight(), []);
+  wiki.status = 'stopped';
+  assert.equal((await runNight()).length, 1);
+});
+
+test('does not repeat the warning of a run that has patched something', async () => {
+  const { program, runNight, publishUpdate } = await createSite();
+  program.world.guest(111).status = 'stopped';
+  publishUpdate(110);
+  assert.equal((await runNight()).at(-1), '1 guest patched, ct 111 (wiki) skipped');
+  assert.deepEqual(await runNight(), []);
+});
+
+test('keeps a real run in the history, however many idle runs follow', async () => {
+  const { program, runNight, publishUpdate } = await createSite('keep_runs: 2\n');
+  publishUpdate(110);
+  for (let night = 0; night < 6; night++) await runNight();
+  const lines = (await program.calls(['history'])).out.trim().split('\n');
+  assert.deepEqual(
+    lines.map((line) => /\d packages?/.exec(line)?.[0]),
+    ['1 package', '0 packages', '0 packages', '0 packages'],
+  );
+});
