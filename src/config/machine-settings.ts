@@ -14,6 +14,7 @@ import {
 } from './guest-patching.ts';
 import { parseQuantity } from './parsing/quantity.ts';
 import type { Config } from './sections/top-level.ts';
+import { limitMachineSettings } from './schedules.ts';
 
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
 export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
@@ -32,7 +33,7 @@ export type SelectableMachine =
   | { readonly kind: 'host'; readonly node: string }
   | { readonly kind: 'guest'; readonly node: string; readonly guest: SelectableGuest };
 
-type GuestsAndMachinesConfig = Pick<Config, 'guests' | 'machines'>;
+type GuestsAndMachinesConfig = Pick<Config, 'guests' | 'machines' | 'runSchedule'>;
 
 /** Returns the name and settings of every entry under `machines`, except UniFi controllers. */
 export function listConfiguredMachines({ machines }: Pick<Config, 'machines'>): readonly (readonly [string, MachineConfig])[] {
@@ -65,7 +66,8 @@ export function findMachineConfig(config: Pick<Config, 'machines'>, { node, gues
 
 /** A guest that has an entry under `machines` takes nothing from `guests.patch`. */
 export function getGuestSettings(config: GuestsAndMachinesConfig, guest: SelectableGuest): MachineSettings {
-  return findMachineConfigByVmid(config, guest.vmid)?.[1] ?? resolveGuestPatchSettings(config, guest);
+  const own = findMachineConfigByVmid(config, guest.vmid)?.[1] ?? resolveGuestPatchSettings(config, guest);
+  return limitMachineSettings(own, config.runSchedule);
 }
 
 /** Replaces the name, tags and pool that a guest had at the time of the plan with the current ones, if they are all known. */
@@ -78,7 +80,7 @@ export function withCurrentGuest(machine: SelectableMachine, guests: QueryResult
 /** A host without an entry under `machines`, such as a network device, has the default settings. */
 export function getMachineSettings(config: GuestsAndMachinesConfig, machine: SelectableMachine): MachineSettings {
   if (machine.kind === 'guest') return getGuestSettings(config, machine.guest);
-  return findMachineConfig(config, machine) ?? defaultMachineSettings;
+  return limitMachineSettings(findMachineConfig(config, machine) ?? defaultMachineSettings, config.runSchedule);
 }
 
 /** Returns the configuration with the global settings overridden by those of one machine. */

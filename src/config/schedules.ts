@@ -3,6 +3,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { defaultScheduleName, type RunSchedule } from '../model/run/run-schedule.ts';
 import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
+import type { MachineSettings } from './guest-patching.ts';
 
 export interface Schedule {
   readonly name: string;
@@ -35,6 +36,11 @@ export function listSchedules(config: Config): readonly Schedule[] {
   return [{ name: defaultScheduleName, times: config.schedule.length === 0 ? [packagedTime] : config.schedule, config }, ...named];
 }
 
+/** Returns the name of the schedule whose settings have been applied to this configuration. */
+export function getAppliedScheduleName({ runSchedule }: Pick<Config, 'runSchedule'>): string {
+  return runSchedule?.name ?? defaultScheduleName;
+}
+
 export function findSchedule(config: Config, name: string): Schedule | undefined {
   return listSchedules(config).find((schedule) => schedule.name === name);
 }
@@ -52,6 +58,20 @@ export function applyRunSchedule(config: Config, schedule: RunSchedule | undefin
     }),
   ]);
   return { ...config, upgrade, reboot, windows: [...windows], timer, nodes: Object.fromEntries(nodes), runSchedule: schedule };
+}
+
+/** Applies a schedule's `upgrade` and `reboot` to the settings of a guest or another machine. */
+export function limitMachineSettings(settings: MachineSettings, schedule: RunSchedule | undefined): MachineSettings {
+  if (schedule === undefined) return settings;
+  const { upgrade, reboot, ...others } = settings;
+  // A machine without its own `upgrade` follows the top-level key, but nothing else passes `reboot` on to it.
+  return {
+    ...others,
+    ...omitUndefined({
+      upgrade: keepIfNarrower(upgradesByExtent, upgrade, schedule.upgrade),
+      reboot: keepIfNarrower(rebootsByExtent, reboot, schedule.reboot) ?? (schedule.reboot === 'never' ? 'never' : undefined),
+    }),
+  };
 }
 
 const upgradesByExtent = ['none', 'security', 'full'] as const;

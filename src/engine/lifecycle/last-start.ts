@@ -1,6 +1,6 @@
 /**
  * Records a run that is still waiting to start or was refused. Such a run has no journal yet, so `proxroll status` reads this record
- * instead.
+ * instead. Each schedule has its own record, so that a nightly run does not hide why a monthly one was refused.
  */
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
@@ -8,8 +8,9 @@ import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { defaultScheduleName, getScheduleFilePath, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
 
-const path = 'last-start.json';
+const getPath = (schedule: string): string => getScheduleFilePath(schedule, 'last-start.json');
 
 export const lastStartSchema = z.object({
   state: z.enum(['waiting', 'refused']),
@@ -40,10 +41,11 @@ export async function saveLastStartAttempt(
   trigger: RunTrigger,
   atMs: number,
   findings: readonly Finding[],
+  schedule = defaultScheduleName,
 ): Promise<void> {
   await ignoreDiskFullError(
     store.write(
-      path,
+      getPath(schedule),
       `${JSON.stringify(toStored({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }, lastStartLayout))}\n`,
     ),
   );
@@ -53,8 +55,8 @@ export async function saveLastStartAttempt(
  * Reads the last attempt to start a run. A missing or damaged file returns `undefined`, which is safe because no decision depends on the
  * record.
  */
-export async function readLastStartAttempt(store: StateStore): Promise<LastRunStartAttempt | undefined> {
-  const text = await store.read(path);
+export async function readLastStartAttempt(store: StateStore, schedule = defaultScheduleName): Promise<LastRunStartAttempt | undefined> {
+  const text = await store.read(getPath(schedule));
   if (text === undefined) return undefined;
   try {
     return lastStartSchema.safeParse(fromStored(JSON.parse(text), lastStartLayout)).data;
@@ -64,12 +66,19 @@ export async function readLastStartAttempt(store: StateStore): Promise<LastRunSt
   }
 }
 
-/** An operator's run with targets does not make up for a scheduled run that was refused, so that refusal stays on record. */
-export async function clearLastStartAttemptForRun(store: StateStore, { targets, trigger }: RunState): Promise<void> {
-  if (targets !== undefined && trigger !== 'timer' && (await readLastStartAttempt(store))?.trigger === 'timer') return;
-  await clearLastStartAttempt(store);
+/** Returns the most recent record of any schedule. If the service is waiting to start a run, that is its record. */
+export async function readNewestStartAttempt(store: StateStore): Promise<LastRunStartAttempt | undefined> {
+  const attempts = await Promise.all((await listStoredScheduleNames(store)).map((schedule) => readLastStartAttempt(store, schedule)));
+  return attempts.flatMap((attempt) => attempt ?? []).sort((a, b) => b.atMs - a.atMs)[0];
 }
 
-export async function clearLastStartAttempt(store: StateStore): Promise<void> {
-  if ((await store.read(path)) !== undefined) await store.remove(path);
+/** An operator's run with targets does not make up for a scheduled run that was refused, so that refusal stays on record. */
+export async function clearLastStartAttemptForRun(store: StateStore, { targets, trigger, schedule }: RunState): Promise<void> {
+  if (targets !== undefined && schedule === undefined && trigger !== 'timer' && (await readLastStartAttempt(store))?.trigger === 'timer')
+    return;
+  await clearLastStartAttempt(store, schedule?.name);
+}
+
+export async function clearLastStartAttempt(store: StateStore, schedule = defaultScheduleName): Promise<void> {
+  if ((await store.read(getPath(schedule))) !== undefined) await store.remove(getPath(schedule));
 }

@@ -14,6 +14,7 @@ const path = 'request.env';
 export interface RunRequest {
   readonly nodes: readonly string[];
   readonly targets?: readonly string[];
+  readonly schedule?: string;
   readonly plan?: string;
   readonly configFile?: string;
   readonly debug?: boolean;
@@ -34,6 +35,7 @@ export function buildRunCliArguments(request: RunRequest): readonly string[] {
     ...(request.targets ?? []),
     ...(configFile === undefined ? [] : ['-c', configFile]),
     ...(debug === true ? ['-d'] : []),
+    ...(request.schedule === undefined ? [] : ['--schedule', request.schedule]),
     ...nodes.flatMap((node) => ['--node', node]),
     ...stages.flatMap((stage) => ['--stage', formatStageName(stage)]),
     ...(rebootOnly === true ? ['--reboot-only'] : []),

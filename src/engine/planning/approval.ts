@@ -1,43 +1,20 @@
-/** Stores which plan an administrator has approved for the timer. */
-import { z } from 'zod';
+/** Stores which plan an administrator has approved for each schedule. */
 import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { restoreLegacyRestartCauses } from '../../model/plan/possible-restarts.ts';
-import { sanitizeRunReason, type ApprovalRecord } from '../../model/run/audit.ts';
+import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import type { Config } from '../../config/schema.ts';
-
-const path = 'approved.json';
-
-const approvalSchema = z.object({
-  digest: z.string().regex(/^[0-9a-f]{12}$/),
-  by: z.string().optional(),
-  atMs: z.number(),
-  reason: z.string().optional(),
-});
+import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { getApprovalPath, readApprovalFile } from './approval-file.ts';
 
 export type PlanApproval = ApprovalRecord;
 
-export async function saveApproval(store: StateStore, approval: PlanApproval): Promise<void> {
-  await store.write(path, `${JSON.stringify(approval)}\n`);
-}
-
-/** Returns `undefined` if there is no approval or its file is invalid. */
-async function readApprovalFile(store: StateStore): Promise<PlanApproval | undefined> {
-  const text = await store.read(path);
-  // Stryker disable next-line ConditionalExpression,StatementDeletion: a missing file would also end as a syntax error.
-  if (text === undefined) return undefined;
-  try {
-    const { data } = approvalSchema.safeParse(JSON.parse(text));
-    return data && { digest: data.digest, atMs: data.atMs, ...omitUndefined({ by: data.by, reason: sanitizeRunReason(data.reason) }) };
-  } catch (error) {
-    // Stryker disable next-line ConditionalExpression: no file can cause another error here.
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+export async function saveApproval(store: StateStore, approval: PlanApproval, schedule = defaultScheduleName): Promise<void> {
+  await store.write(getApprovalPath(schedule), `${JSON.stringify(approval)}\n`);
 }
 
 /**
@@ -50,26 +27,40 @@ async function findApprovedPlan(store: StateStore, { digest, atMs }: PlanApprova
 }
 
 /** Returns the stored approval. Its digest is recomputed from the saved plan, because an earlier release may have hashed it differently. */
-export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
-  const approval = await readApprovalFile(store);
+export async function readApproval(store: StateStore, schedule = defaultScheduleName): Promise<PlanApproval | undefined> {
+  const approval = await readApprovalFile(store, schedule);
   if (approval === undefined) return undefined;
   const plan = await findApprovedPlan(store, approval);
   return plan === undefined ? approval : { ...approval, digest: computePlanDigest(plan) };
 }
 
 /** Returns the stored approval together with the plan that was approved. */
-export async function readApprovedPlan(store: StateStore): Promise<(StoredPlanApproval & PlanApproval) | undefined> {
-  const approval = await readApprovalFile(store);
+export async function readApprovedPlan(
+  store: StateStore,
+  schedule = defaultScheduleName,
+): Promise<(StoredPlanApproval & PlanApproval) | undefined> {
+  const approval = await readApprovalFile(store, schedule);
   return approval === undefined ? undefined : { ...approval, ...omitUndefined({ plan: await findApprovedPlan(store, approval) }) };
 }
 
-/** Returns the targets of the approved plan, if it has any. They limit the next scheduled run, unless that run needs no approval. */
-export async function readApprovedTargets(store: StateStore, config: Pick<Config, 'timer'>): Promise<readonly string[] | undefined> {
+/**
+ * Returns the targets of the approved plan, if it has any. They limit the next scheduled run, unless that run needs no approval. A named
+ * schedule always has its own targets instead.
+ */
+export async function readApprovedTargets(
+  store: StateStore,
+  config: Pick<Config, 'timer' | 'runSchedule'>,
+): Promise<readonly string[] | undefined> {
+  if (config.runSchedule !== undefined) return undefined;
   return triggerRequiresPlanApproval({ kind: 'timer' }, config) ? (await readApprovedPlan(store))?.plan?.targets?.requested : undefined;
 }
 
 /** Deletes the stored plan approval. An approval given after `usedAtMs` is kept, because it is meant for the next run. */
-export async function deleteApproval(store: StateStore, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
-  const { atMs = 0 } = (await readApprovalFile(store)) ?? {};
-  if (atMs <= usedAtMs) await store.remove(path);
+export async function deleteApproval(
+  store: StateStore,
+  schedule = defaultScheduleName,
+  usedAtMs = Number.POSITIVE_INFINITY,
+): Promise<void> {
+  const { atMs = 0 } = (await readApprovalFile(store, schedule)) ?? {};
+  if (atMs <= usedAtMs) await store.remove(getApprovalPath(schedule));
 }

@@ -20,6 +20,7 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { Runtime } from '../runtime.ts';
 import { readApprovedPlan } from './approval.ts';
 import { findPlanByDigest } from './saved-plans.ts';
+import { getAppliedScheduleName } from '../../config/schedules.ts';
 
 /**
  * Returns a copy of the runtime that plans kernels as this trigger must. A run that has a plan, is approved for one or was started for one
@@ -42,7 +43,7 @@ export async function withKernelPolicy(runtime: Runtime, trigger: RunTrigger, ru
 
 async function findRequiredPlan({ config, ports: { store } }: Runtime, origin: RunTrigger): Promise<Plan | undefined> {
   if (origin.kind === 'operator') return origin.plan === undefined ? undefined : findPlanByDigest(store, origin.plan);
-  return triggerRequiresPlanApproval(origin, config) ? (await readApprovedPlan(store))?.plan : undefined;
+  return triggerRequiresPlanApproval(origin, config) ? (await readApprovedPlan(store, getAppliedScheduleName(config)))?.plan : undefined;
 }
 
 /** Plans of 0.4.0 and earlier record no decisions, but their packages show whether they change the series. */

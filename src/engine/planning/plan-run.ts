@@ -29,6 +29,7 @@ import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
+import { getScheduleName } from '../../model/run/run-schedule.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -52,7 +53,10 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const { run, only } = state;
   const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
   const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) });
-  const [hold, approval] = [await readClusterHoldForScheduledRun(trigger, runtime), await readApprovedPlan(ports.store)];
+  const [hold, approval] = [
+    await readClusterHoldForScheduledRun(trigger, runtime),
+    await readApprovedPlan(ports.store, getScheduleName(state)),
+  ];
   const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
   const request = { trigger, config, hold, run: state, findings, plan, approval, requestedPlan };
   const verdict = admitRun(request);
@@ -69,7 +73,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const record =
     isApprovalUsed && approval !== undefined ? toApprovalRecord(approval, plan, getOriginalRunTrigger(trigger, state)) : undefined;
   await context.record({ type: 'plan.made', plan: admitted, findings, ...omitUndefined({ approval: record }) });
-  if (isApprovalUsed) await deleteApproval(ports.store);
+  if (isApprovalUsed) await deleteApproval(ports.store, getScheduleName(state));
 }
 
 /** An operator needs no approval, so the approver is named only if the operator runs the plan that was approved. */
@@ -85,25 +89,26 @@ function toApprovalRecord(approval: StoredPlanApproval & ApprovalRecord, plan: P
  */
 export async function deleteUsedApproval(runtime: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
   if (state.plan !== undefined && usesApproval(runtime, state, trigger))
-    await deleteApproval(runtime.ports.store, Math.max(state.beganAtMs, state.plan.takenAtMs));
+    await deleteApproval(runtime.ports.store, getScheduleName(state), Math.max(state.beganAtMs, state.plan.takenAtMs));
 }
 
 function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
   // A drain or a rollback is not the run that the timer's approval is meant for.
   if (state.manualNode !== undefined || state.rollback !== undefined) return false;
-  // Nor is an operator's run with targets, even if the timer resumes it.
-  if (state.targets !== undefined && state.trigger !== 'timer') return false;
+  // Nor is a run with an operator's own targets, even if the timer resumes it.
+  if (state.targets !== undefined && state.schedule === undefined && state.trigger !== 'timer') return false;
   return state.approved !== undefined || triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, state), config);
 }
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {
   const { runtime } = context;
-  const { only, targets, rebootOnly, manualNode, rollback } = context.state();
-  const request = {
+  const { only, targets, rebootOnly, manualNode, rollback, schedule } = context.state();
+  const scope = {
     ...(targets === undefined ? { nodes: only } : { nodes: [], targets: targets.requested }),
     ...omitUndefined({ stages: runtime.onlyStages, renew: runtime.renew }),
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
+  const request = schedule === undefined ? scope : { nodes: [], schedule: schedule.name };
   const restart = `review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
   return new PauseError('plan.moved', {
     headline: `the cluster has changed since plan ${requested} was approved`,

@@ -9,6 +9,7 @@ import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.
 import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../journal/counter.ts';
 import { buildRunCliArguments, type RunRequest } from '../lifecycle/run-request.ts';
+import { listApprovedDigests } from './approval-file.ts';
 
 const maxSavedPlans = 50;
 
@@ -36,7 +37,10 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
   const counter = (await findCounterAheadOfClock(store, others, plan.takenAtMs)) ?? plan.takenAtMs;
   const name = `${String(counter).padStart(14, '0')}-${digest}.json`;
   await store.write(getPlanPath(name), `${JSON.stringify(toStored({ ...plan, findings }, savedPlanLayout))}\n`);
-  const expired = others.slice(0, Math.max(0, others.length + 1 - maxSavedPlans));
+  const oldest = others.slice(0, Math.max(0, others.length + 1 - maxSavedPlans));
+  // The plans of a nightly schedule must not push out the plan that is approved for a monthly one.
+  const approved = oldest.length === 0 ? [] : await listApprovedDigests(store);
+  const expired = oldest.filter((other) => !approved.some((kept) => other.endsWith(`-${kept}.json`)));
   for (const other of [...duplicates, ...expired]) if (other !== name) await store.remove(getPlanPath(other));
   return digest;
 }

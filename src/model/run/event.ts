@@ -19,6 +19,7 @@ import type { HookCall, HookCompletion } from './hook.ts';
 import type { RollbackHandover } from './handover.ts';
 import type { Rollback } from './rollback.ts';
 import type { PackageChange, PackageSet } from '../packages/package-set.ts';
+import type { RunSchedule } from './run-schedule.ts';
 import type { RunTargets } from '../plan/targets.ts';
 
 export type RunEvent =
@@ -40,6 +41,8 @@ export type RunEvent =
       readonly stages?: readonly string[];
       /** If this is set, the run is limited to these targets. `only` then lists the nodes among them. */
       readonly targets?: RunTargets;
+      /** The named schedule whose settings the run uses, whether the timer or `--schedule` started it. */
+      readonly schedule?: RunSchedule;
       /** The digest of the plan that was approved or confirmed. The run pauses instead of doing more than that plan. */
       readonly approved?: string;
       /**

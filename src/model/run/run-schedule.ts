@@ -23,7 +23,14 @@ export function getScheduleName({ schedule }: { readonly schedule?: RunSchedule 
   return schedule?.name ?? defaultScheduleName;
 }
 
+const schedulesFolder = 'schedules';
+
+/** Lists the default schedule, and the named ones that have files in the state directory. Some may no longer be configured. */
+export async function listStoredScheduleNames(store: { list(folder: string): Promise<readonly string[]> }): Promise<readonly string[]> {
+  return [defaultScheduleName, ...(await store.list(schedulesFolder))];
+}
+
 /** Returns where a schedule keeps a file in the state directory. The default schedule uses the paths of earlier releases. */
 export function getScheduleFilePath(schedule: string, file: string): string {
-  return schedule === defaultScheduleName ? file : `schedules/${schedule}/${file}`;
+  return schedule === defaultScheduleName ? file : `${schedulesFolder}/${schedule}/${file}`;
 }

@@ -59,7 +59,7 @@ test('stores an approval until a run uses it, and keeps one that was given after
     [undefined, undefined],
   ] as const) {
     await harness.drive(saveApproval(store, approval));
-    await harness.drive(deleteApproval(store, usedAtMs));
+    await harness.drive(deleteApproval(store, 'default', usedAtMs));
     assert.deepEqual(await readApproval(store), expected);
   }
 });
@@ -81,7 +81,7 @@ for (const text of ['{"digest":', ...['x0123456789ab', '0123456789abx', '0123'].
     const { store } = harness.runtime.ports;
     harness.disk.files.set('approved.json', text);
     assert.deepEqual([await readApproval(store), await readApprovedPlan(store)], [undefined, undefined]);
-    await harness.drive(deleteApproval(store, 5));
+    await harness.drive(deleteApproval(store, 'default', 5));
     assert.equal(harness.disk.files.has('approved.json'), false);
   });
 

@@ -1,0 +1,35 @@
+/** Reads the files that hold the approvals. Each schedule has its own. */
+import { z } from 'zod';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { sanitizeRunReason, type ApprovalRecord } from '../../model/run/audit.ts';
+import { getScheduleFilePath, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
+import type { StateStore } from '../../ports/store.ts';
+
+export const getApprovalPath = (schedule: string): string => getScheduleFilePath(schedule, 'approved.json');
+
+const approvalSchema = z.object({
+  digest: z.string().regex(/^[0-9a-f]{12}$/),
+  by: z.string().optional(),
+  atMs: z.number(),
+  reason: z.string().optional(),
+});
+
+/** Returns `undefined` if there is no approval or its file is invalid. */
+export async function readApprovalFile(store: StateStore, schedule: string): Promise<ApprovalRecord | undefined> {
+  const text = await store.read(getApprovalPath(schedule));
+  // Stryker disable next-line ConditionalExpression,StatementDeletion: a missing file would also end as a syntax error.
+  if (text === undefined) return undefined;
+  try {
+    const { data } = approvalSchema.safeParse(JSON.parse(text));
+    return data && { digest: data.digest, atMs: data.atMs, ...omitUndefined({ by: data.by, reason: sanitizeRunReason(data.reason) }) };
+  } catch (error) {
+    // Stryker disable next-line ConditionalExpression: no file can cause another error here.
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+export async function listApprovedDigests(store: StateStore): Promise<readonly string[]> {
+  const approvals = await Promise.all((await listStoredScheduleNames(store)).map((schedule) => readApprovalFile(store, schedule)));
+  return approvals.flatMap((approval) => approval?.digest ?? []);
+}
