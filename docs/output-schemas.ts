@@ -53,7 +53,7 @@ const commandOutputs = {
   'history node': [nodeHistoryOutput],
   'history verify': [journalCheckOutput],
   drain: startedRun,
-  undrain: [...watchedRun, releasedDrainOutput],
+  undrain: [...watchedRun, notStartedOutput, releasedDrainOutput],
   hold: [holdOutput],
   unhold: [holdOutput],
   reject: [rejectionListOutput, addedRejectionOutput, liftedRejectionsOutput],

@@ -2,6 +2,7 @@
  * Formats each event of a run as one log line. These lines are used by the service log, the live view, `proxroll history`, simulated runs
  * and the expected logs of tests.
  */
+import { describeApproval, formatReasonSuffix } from '../report/run-report/audit-lines.ts';
 import { describeInterruption, shellProbe, type MachineBaseline } from '../model/run/health.ts';
 import { formatStageName } from '../config/old-spellings/names.ts';
 import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/guests/final-guest-state.ts';
@@ -68,7 +69,14 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
     line,
     ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))]),
     ...formatNewAcceptances(event),
+    ...formatUsedApproval(event),
   ];
+}
+
+/** An approval that names neither a person nor a reason adds nothing to the log. */
+function formatUsedApproval(event: RunEvent): readonly RunLogLine[] {
+  const approval = event.type === 'plan.made' ? event.approval : undefined;
+  return approval === undefined || (approval.by ?? approval.reason) === undefined ? [] : [info(toSingleLine(describeApproval(approval)))];
 }
 
 /**
@@ -138,7 +146,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
   switch (event.type) {
     case 'run.began':
       return info(
-        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.map(formatStageName).join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}`,
+        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.map(formatStageName).join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}${formatReasonSuffix(event.reason)}`,
       );
     case 'run.resumed':
       if (event.handover !== undefined)

@@ -273,11 +273,11 @@ test('run --dry-run --plan rejects an outdated plan', async () => {
 });
 
 const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: number, json: object][] = [
-  ['resume', stored(finished), 0, { phase: 'none' }],
-  ['cancel', { cancel: () => Promise.resolve('nothing') }, 0, { phase: 'none' }],
+  ['resume', stored(finished), 0, { changed: false, phase: 'none' }],
+  ['cancel', { cancel: () => Promise.resolve('nothing') }, 0, { changed: false, phase: 'none' }],
   ['cancel --no-follow', { cancel: () => Promise.resolve('accepted') }, 0, { cancelling: true }],
-  ['abandon', { ...stored(undefined), cancel: () => Promise.resolve('nothing') }, 0, { phase: 'none' }],
-  ['abandon', stored(running, true), 5, { outcome: 'busy', holder: 'proxroll.service' }],
+  ['abandon', { ...stored(undefined), cancel: () => Promise.resolve('nothing') }, 0, { changed: false, phase: 'none' }],
+  ['abandon', stored(running, true), 5, { changed: false, outcome: 'busy', holder: 'proxroll.service' }],
   [
     'pause',
     { sendControlRequest: () => Promise.resolve('delivered') },
@@ -296,12 +296,12 @@ const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: 
     4,
     { request: 'stop', wish: 'stop', delivered: false, told: false, phase: 'paused', run: '20261122-0400-3fa9' },
   ],
-  ['run --yes', planning(blocker), 3, { outcome: 'blocked', findings: [toJsonFinding(blocker)] }],
+  ['run --yes', planning(blocker), 3, { changed: false, outcome: 'blocked', findings: [toJsonFinding(blocker)] }],
   [
     'run --yes',
     { ...planning(), startService: () => Promise.resolve(), followRun: () => Promise.resolve({ kind: 'no-run', log: ['busy'], exit: 5 }) },
     5,
-    { phase: 'none', exit: 5, log: ['busy'] },
+    { changed: false, phase: 'none', exit: 5, log: ['busy'] },
   ],
 ];
 for (const [argv, actions, exit, json] of silentBefore)
@@ -356,7 +356,7 @@ test('fails to write a report file when there is no run, except as JSON', async 
     assert.deepEqual([exit, out, written], [2, '', []]);
   }
   assert.equal((await runFakeCli(['report', '--json', '-o', 'x'], { actions: stored(undefined), environment: { writeText } })).exit, 0);
-  assert.deepEqual(written, ['x', '{\n  "phase": "none"\n}\n']);
+  assert.deepEqual(written, ['x', '{\n  "phase": "none",\n  "changed": false\n}\n']);
 });
 
 test('run starts nothing when it cannot prompt for confirmation', async () => {

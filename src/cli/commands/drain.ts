@@ -17,10 +17,15 @@ import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBloc
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
 import { findLostDrain, releaseLostDrain } from '../lost-drain.ts';
-import { notStartedOutput } from '../json/status.ts';
+import { notStartedOutput, runStatusOutput } from '../json/status.ts';
+import { isNodeExcluded } from '../../config/node-settings.ts';
+import { findReasonNotInService, findReasonNotStillDrained } from '../../gates/repeated-drain.ts';
+import { buildRunStatusJson } from '../../report/status/status.ts';
+import type { CliActions } from '../interfaces.ts';
 
 interface UndrainOptions {
   readonly accept?: readonly string[];
+  readonly ifNeeded?: true;
   readonly json?: true;
 }
 
@@ -32,20 +37,25 @@ interface DrainOptions extends UndrainOptions {
 
 export function addDrainCommands(program: Command, session: CliSession): void {
   addReasonOption(addAcceptOption(program.command('drain <node>').description('empty a node, so that you can work on it or power it off')))
+    .option('--if-needed', 'succeed without a change if the node is already drained, and still empty')
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON')
     .action((node: string, options: DrainOptions) => drain(session, node, options));
   addAcceptOption(program.command('undrain <node>').description('verify a drained node, and bring its guests back'))
+    .option('--if-needed', 'succeed without a change if the node is not drained')
     .option('--json', 'print the outcome as JSON')
     .action((node: string, options: UndrainOptions) => undrain(session, node, options));
 }
 
-async function drain(session: CliSession, node: string, { accept, reason, dryRun, yes, json }: DrainOptions): Promise<void> {
+async function drain(session: CliSession, node: string, { accept, reason, ifNeeded, dryRun, yes, json }: DrainOptions): Promise<void> {
   session.setRunScope(omitUndefined({ accept }));
   session.setNodeToDrain(node);
   const actions = await session.connect();
-  refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
+  const blockingRun = await findBlockingRun(actions);
+  if (ifNeeded && hasDrained(blockingRun, node) && !(await actions.isServiceActive()))
+    return confirmStillDrained(session, actions, node, blockingRun.state, json === true);
+  refuseIfRunIsUnfinished(session, node, blockingRun, json === true);
   const { plan, findings } = await actions.plan({ nodes: [node] });
   const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
   if (json) session.printNotice(text);
@@ -73,6 +83,25 @@ async function drain(session: CliSession, node: string, { accept, reason, dryRun
   if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));
 }
 
+function hasDrained(run: BlockingRun | undefined, node: string): run is BlockingRun & { readonly state: RunState } {
+  return run?.state !== undefined && run.state.cancelling === undefined && findDrainedNode(run.state)?.node === node;
+}
+
+/** A caller may power the node off if this succeeds, and the drain may be days old, so the cluster is read again. */
+async function confirmStillDrained(session: CliSession, actions: CliActions, node: string, state: RunState, json: boolean): Promise<void> {
+  const [{ cluster }, config] = [await actions.check(), await session.config()];
+  const why = findReasonNotStillDrained(node, cluster, state.temporaryChanges, (name) => isNodeExcluded(config, name));
+  if (why !== undefined)
+    throw new CommandRefusedError(
+      `${node} is drained, but no longer safe to work on`,
+      why,
+      `repair that, or end the maintenance: proxroll undrain ${node}`,
+      Exit.blocked,
+    );
+  if (json) session.printJson(runStatusOutput, { ...buildRunStatusJson(state), changed: false });
+  else session.print(`${node} is already drained, so nothing was changed. When the work is done: proxroll undrain ${node}`);
+}
+
 function assertDrained(node: string, state: RunState | undefined): void {
   if (state === undefined)
     throw new CommandRefusedError(`${node} was not drained`, '', `to try again: proxroll drain ${node}`, Exit.blocked);
@@ -87,8 +116,7 @@ function assertDrained(node: string, state: RunState | undefined): void {
  * @throws CommandRefusedError
  */
 function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun: BlockingRun | undefined, json: boolean): void {
-  if (blockingRun?.state === undefined || blockingRun.state.cancelling !== undefined || findDrainedNode(blockingRun.state)?.node !== node)
-    return refuseIfBlocked(session, blockingRun, json);
+  if (!hasDrained(blockingRun, node)) return refuseIfBlocked(session, blockingRun, json);
   const { finding, exit } = blockingRun;
   if (json) session.printJson(notStartedOutput, { outcome: 'blocked', findings: [finding] });
   throw new CommandRefusedError(
@@ -99,11 +127,13 @@ function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun:
   );
 }
 
-async function undrain(session: CliSession, node: string, { accept, json }: UndrainOptions): Promise<void> {
+async function undrain(session: CliSession, node: string, { accept, ifNeeded, json }: UndrainOptions): Promise<void> {
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
   const lost = await findLostDrain(session, actions);
   if (lost?.node === node) return releaseLostDrain(session, actions, lost, { command: 'undrain', accept, json: json === true });
+  if (ifNeeded && (await findNewestUnfinishedRun(actions))?.manualNode !== node)
+    return confirmInService(session, actions, node, json === true);
   if (lost !== undefined) throw createWrongNodeError(node, lost.node);
   const readDrainRun = async () => requireDrainRun(node, await findNewestUnfinishedRun(actions));
   const { isServiceActive, state } = await readRunToResume(session, actions, readDrainRun);
@@ -117,6 +147,19 @@ async function undrain(session: CliSession, node: string, { accept, json }: Undr
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
   // A caller may go on to the next node if this command succeeds, so Ctrl-C and a cancellation must not count as success.
   if (session.exit === Exit.ok) assertUndrained(node, (await actions.readRun(state.run)).state);
+}
+
+async function confirmInService(session: CliSession, actions: CliActions, node: string, json: boolean): Promise<void> {
+  const why = findReasonNotInService(node, (await actions.check()).cluster);
+  if (why !== undefined)
+    throw new CommandRefusedError(
+      `cannot confirm that ${node} is in service`,
+      why,
+      'for the next steps, run: proxroll check',
+      Exit.blocked,
+    );
+  if (json) session.printJson(notStartedOutput, { outcome: 'nothing-to-do' });
+  else session.print(`${node} is not drained, so nothing was changed.`);
 }
 
 function assertUndrained(node: string, { phase }: RunState): void {

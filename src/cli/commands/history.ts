@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 import { buildRunHistoryJson, formatRunHistory, compareRuns, formatRunComparison, type PastRun } from '../../report/history/run-history.ts';
 import { getNodePatchHistory, formatNodePatchHistory } from '../../report/history/node-history.ts';
+import { parseSinceOption, parseUntilOption } from '../date-range.ts';
+import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
@@ -9,23 +11,25 @@ import { getStoredEventType } from '../../model/stored-names.ts';
 import { markIfInterrupted } from '../../engine/journal/outcome.ts';
 import { journalCheckOutput, journalOutput, nodeHistoryOutput, runComparisonOutput, runListOutput } from '../json/history.ts';
 
+interface HistoryOptions {
+  readonly since?: number;
+  readonly until?: number;
+  readonly json?: true;
+}
+
 export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
     .command('history')
     .description('list, show or compare past runs')
     .argument('[run]', 'the run to show: its id, the start or end of its id, or "latest"')
+    .option('--since <date>', 'list only the runs that began on or after this date: 2026-10-01, 2026-10-01T06:00', parseSinceOption)
+    .option('--until <date>', 'list only the runs that began on or before this date', parseUntilOption)
     .option('--json', 'print the result as JSON')
-    .action(async (run: string | undefined, { json }: { json?: true }) => {
-      if (run !== undefined) {
-        await showRun(session, run, json === true);
-        return;
-      }
-      const actions = await session.connectForRecords();
-      const isServiceActive = await actions.isServiceActive();
-      const mark = (run: PastRun): PastRun =>
-        run.kind === 'read' ? { ...run, state: markIfInterrupted(run.state, isServiceActive) } : run;
-      if (json) session.printJson(runListOutput, (await actions.mapRuns((run) => buildRunHistoryJson([mark(run)]))).flat());
-      else session.print((await actions.mapRuns((run) => formatRunHistory([mark(run)]))).join('') || formatRunHistory([]));
+    .hook('preSubcommand', (command) => assertNoPeriod(command.opts()))
+    .action(async (run: string | undefined, options: HistoryOptions) => {
+      if (run === undefined) return listRuns(session, options);
+      assertNoPeriod(options);
+      await showRun(session, run, options.json === true);
     });
   history
     .command('show')
@@ -81,6 +85,26 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
       if (runs.length === 0 && !json) session.print('There are no runs yet.');
       if (runs.some((run) => !run.intact)) session.exit = Exit.blocked;
     });
+}
+
+function assertNoPeriod({ since, until }: HistoryOptions): void {
+  if ((since ?? until) !== undefined)
+    throw new CommandRefusedError('--since and --until apply only to the list of runs', '', 'proxroll history --since 2026-10-01');
+}
+
+/** A run with a damaged journal is listed for every period, because nobody can tell when it began. */
+async function listRuns(session: CliSession, { since = -Infinity, until = Infinity, json }: HistoryOptions): Promise<void> {
+  if (since > until) throw new CommandRefusedError('--since is later than --until', '', 'swap the two dates');
+  const actions = await session.connectForRecords();
+  const isServiceActive = await actions.isServiceActive();
+  const select = (run: PastRun): readonly PastRun[] => {
+    if (run.kind !== 'read') return [run];
+    const { beganAtMs } = run.state;
+    return beganAtMs < since || beganAtMs > until ? [] : [{ ...run, state: markIfInterrupted(run.state, isServiceActive) }];
+  };
+  if (json) return session.printJson(runListOutput, (await actions.mapRuns((run) => buildRunHistoryJson(select(run)))).flat());
+  const lines = await actions.mapRuns((run) => select(run).map((selected) => formatRunHistory([selected])));
+  session.print(lines.flat().join('') || (lines.length === 0 ? formatRunHistory([]) : 'No stored run began in this period.'));
 }
 
 async function showRun(session: CliSession, run: string, json: boolean): Promise<void> {

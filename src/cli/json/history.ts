@@ -3,6 +3,8 @@ import type { JournalEntry, RunEvent } from '../../model/run/event.ts';
 import type { Rollback } from '../../model/run/rollback.ts';
 import type { NodePatchRecord } from '../../report/history/node-history.ts';
 import type { buildRunHistoryJson, compareRuns } from '../../report/history/run-history.ts';
+import { auditFields } from './audit.ts';
+import { changedField } from './changed.ts';
 import { acceptableFindings, acceptedFindings, findings, optionalExplanationFields } from './findings.ts';
 import { boolean, list, named, number, numbers, object, oneOf, openObject, optional, text, texts } from './json-type.ts';
 import { machineField, machineOutcomesField, runOutcome, runPhaseField } from './machines.ts';
@@ -28,6 +30,8 @@ export const runListOutput = list(
       machines: [optional(machineOutcomesField[0]), machineOutcomesField[1]],
       targets: targetsField,
       manualNode: [optional(text), 'The node that `proxroll drain` emptied.'],
+      ...auditFields,
+      changed: [optional(changedField[0]), changedField[1]],
       beganAtMs: [optional(number), 'When the run began.'],
       lastAtMs: [optional(number), 'When its last event happened.'],
       nodes: [optional(list(turnResult)), 'The turns that have ended.'],

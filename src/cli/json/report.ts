@@ -2,6 +2,7 @@
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
 import type { NodeReport, PackageReport, PlannedNodeUpdate, RunReport, RunTotals } from '../../report/run-report/run-report.ts';
+import { auditFields } from './audit.ts';
 import { acceptedFindings, findingsField } from './findings.ts';
 import { advice, boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import { guestFields, guestKind, healthProblem, machineField, machineTitle, runOutcome } from './machines.ts';
@@ -238,7 +239,7 @@ export const reportOutput = named(
     outcome: [runOutcome, 'The result. Only `finished` means success.'],
     headline: [text, 'The result in one line.'],
     only: [texts, 'The nodes to which the run was limited.', { as: 'selectedNodes' }],
-    by: [optional(text), 'Who started the run.'],
+    ...auditFields,
     settings: [optional(texts), 'The settings that differed from their defaults.'],
     workedMs: [number, 'How long the run took, without pauses.'],
     down: [texts, 'The guests that are still down because of the run.', { as: 'stoppedGuests' }],

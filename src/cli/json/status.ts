@@ -11,6 +11,7 @@ import { runOutcomes } from '../../model/run/outcome.ts';
 import { aptProgressActions } from '../../model/run/progress.ts';
 import type { buildRunStatusJson } from '../../report/status/status.ts';
 import type { buildInventorySummaryJson } from '../../report/updates/json.ts';
+import { changedField, objectWithChanged } from './changed.ts';
 import { findings, pause, warnings } from './findings.ts';
 import { inventorySummary } from './inventory.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
@@ -118,7 +119,7 @@ const drainStatus = object<DrainStatus>({
   shutDownGuests: [list(object<DrainStatus['shutDownGuests'][number]>(guestFields)), 'The guests that were shut down.'],
 });
 
-type SharedKey = 'run' | 'cluster' | 'node' | 'version' | 'phase' | 'machines' | 'beganAtMs' | 'lastAtMs';
+type SharedKey = 'run' | 'cluster' | 'node' | 'version' | 'phase' | 'changed' | 'machines' | 'beganAtMs' | 'lastAtMs';
 
 /** The report has these fields too. */
 export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'targets' | 'manualNode' | 'drained' | 'warnings'>> = {
@@ -127,6 +128,7 @@ export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'targets' 
   node: [text, 'The node that executes the run.'],
   version: [text, 'The version of proxroll.'],
   phase: runPhaseField,
+  changed: changedField,
   machines: machineOutcomesField,
   beganAtMs: [number, 'When the run began.'],
   lastAtMs: [number, 'When its last event happened.'],
@@ -203,7 +205,7 @@ export const runStatusOutput = named(
 export const noRunOutput = named(
   'NoRun',
   'There is no run to show.',
-  object<ClusterStatus & { readonly phase: 'none'; readonly exit?: number; readonly log?: readonly string[] }>({
+  objectWithChanged<ClusterStatus & { readonly phase: 'none'; readonly exit?: number; readonly log?: readonly string[] }>(false, {
     phase: [oneOf('none'), 'Identifies this result.'],
     exit: [optional(number), 'The exit code of the service, if it ended without starting a run.'],
     log: [optional(texts), 'What the service logged.'],
@@ -224,7 +226,7 @@ interface NotStarted {
 export const notStartedOutput = named(
   'NotStarted',
   'The command started no run.',
-  object<NotStarted>({
+  objectWithChanged<NotStarted>(false, {
     outcome: [oneOf('dry-run', 'nothing-to-do', 'blocked', 'busy', 'held', 'wait-cancelled'), 'Why not.'],
     findings: [optional(findings), 'The results of the checks.'],
     plan: [optional(plan), 'What a run would do.'],

@@ -2,6 +2,7 @@
 import type { buildLostDrainReleaseJson } from '../../report/status/lost-drain.ts';
 import type { buildTemporaryChangesJson } from '../../report/status/temporary-changes.ts';
 import type { LostDrain } from '../../model/run/lost-drain.ts';
+import { objectWithChanged } from './changed.ts';
 import { advice, flag, list, named, number, object, oneOf, openObject, optional, text, texts } from './json-type.ts';
 import { guestKind } from './machines.ts';
 
@@ -52,7 +53,7 @@ export const lostDrain = object<LostDrain>({
 export const releasedDrainOutput = named(
   'ReleasedDrain',
   'A drain whose journal is lost has been released. Nothing was undone.',
-  object<ReturnType<typeof buildLostDrainReleaseJson>>({
+  objectWithChanged<ReturnType<typeof buildLostDrainReleaseJson>>(true, {
     outcome: [oneOf('released'), 'Identifies this result.'],
     node: [text, 'The node that was drained.'],
     run: [text, 'The run that drained it.'],

@@ -62,6 +62,17 @@ export function getRestartStatus(machine: string, state: RunState): StepState['s
   return restart === undefined ? 'waiting' : getEffectiveStepStatus(restart);
 }
 
+/** These steps only read a machine, refresh its package lists or fill its package cache. */
+const preparingStepPattern = /^((dnf-|apk-)?refresh|fetch|look|precheck|prove)$/;
+
+/** Returns whether the run has begun any other step. A change counts even if it has failed or was undone, because it may leave traces. */
+export function hasRunChangedAnything({ steps, droppedSteps, guests, nodesDone }: RunState): boolean {
+  if (guests.length > 0 || nodesDone.some(({ packages, rebooted }) => packages > 0 || rebooted)) return true;
+  return [...steps.values(), ...droppedSteps].some(
+    (known) => getEffectiveStepStatus(known) !== 'waiting' && !preparingStepPattern.test(getStepKindWithoutStage(known.step.kind)),
+  );
+}
+
 /** Lists the machines that the run has rebooted. A machine that is still down is included once the run stops waiting for it. */
 export function listRebootedMachines({ steps, droppedSteps, phase }: RunState): readonly string[] {
   const over = [...steps.values()].filter(({ status }) => status === 'done' || phase !== 'running');

@@ -61,6 +61,7 @@ export function createAnonymiser(files: Files, config: Config, redact: (text: st
   const values = collectPrivateValues(files, config);
   const removeWords = createWordRemover(values, (category, value) => placeholders.replace(category, value));
   const steps: readonly ((text: string) => string)[] = [
+    createRunReasonRemover(files, redact, placeholders),
     createPhraseRemover(values, (category, value) => placeholders.replace(category, value)),
     // Names and addresses are escaped in the regular expressions of silences.
     (text) => text.replaceAll(/\\{1,8}(?=[.-])/g, ''),
@@ -152,6 +153,24 @@ function createRejectionReasonRemover(files: Files, placeholders: Placeholders):
   const anyReason = reasons.map((text) => escapeRegExp(text).replaceAll(' ', '\\s+')).join('|');
   const pattern = new RegExp(`(?<=^|\\(|:\\s{1,40})(?:${anyReason})(?!\\w)`, 'g');
   return (text) => text.replaceAll(pattern, (words) => placeholders.replace('user-written text', collapseWhitespace(words)));
+}
+
+/** Removes the reasons for the run and its approval from the text report, which may have wrapped them anywhere and has masked their secrets. */
+function createRunReasonRemover(files: Files, redact: (text: string) => string, placeholders: Placeholders): (text: string) => string {
+  const reasons = Array.from(
+    (files['journal.jsonl'] ?? '').matchAll(/"reason":("(?:[^"\\]|\\.){1,1200}")/g),
+    ([, quoted = '""']) => JSON.parse(quoted) as string,
+  );
+  const spellings = [...new Set(reasons.flatMap((reason) => [reason, redact(reason)]))].sort((a, b) => b.length - a.length);
+  const patterns = spellings.map((reason) => [reason, Array.from(reason.replaceAll(/\s/g, ''), escapeRegExp).join('\\s*')] as const);
+  return (text) =>
+    text.includes('reason:')
+      ? patterns.reduce(
+          (result, [reason, pattern]) =>
+            result.replaceAll(new RegExp(`(?<=\\breason:\\s+)${pattern}`, 'g'), () => placeholders.replace('user-written text', reason)),
+          text,
+        )
+      : text;
 }
 
 function collapseWhitespace(text: string): string {

@@ -15,6 +15,8 @@ import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { getRunOutcome } from '../../engine/journal/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import { listMachineOutcomes } from '../status/machine-rows.ts';
+import { hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
+import { getRunAudit, listResponsiblePeople } from '../run-report/audit-lines.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 
@@ -40,7 +42,7 @@ function formatRunLine(state: RunState): string {
       : state.manualNode === undefined
         ? [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].filter(Boolean).join(', ')
         : `manual maintenance of ${state.manualNode}`;
-  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state), facts, ...(state.targets === undefined ? [] : [describeTargets(state.targets)])].join('; ')}`;
+  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state), facts, ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
 }
 
 export function buildRunHistoryJson(runs: readonly PastRun[]) {
@@ -54,6 +56,8 @@ export function buildRunHistoryJson(runs: readonly PastRun[]) {
       outcome: getRunOutcome(state),
       machines: listMachineOutcomes(state),
       ...omitUndefined({ targets: state.targets, manualNode: state.manualNode }),
+      ...getRunAudit(state),
+      changed: hasRunChangedAnything(state),
       beganAtMs: state.beganAtMs,
       lastAtMs: state.lastAtMs,
       nodes: state.nodesDone,

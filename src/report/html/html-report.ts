@@ -21,6 +21,7 @@ import {
   type ReportSection,
   type ReportTable,
 } from '../run-report/sections.ts';
+import { listAuditLines } from '../run-report/audit-lines.ts';
 import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { renderCollapsibleHtml, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';
@@ -85,7 +86,7 @@ function renderHeader(report: RunReport): SafeHtml {
     <h1>${formatReportHeadline(report)}</h1>
     <p class="soft">
       Run ${report.run}, ${formatRunMetadata(report)}
-    </p>
+    </p>${listAuditLines(report).map((line) => markup`<p class="soft">${capitalizeSentence(line)}</p>`)}
     ${report.settings === undefined ? emptyHtml : markup`<p class="soft">${capitalizeSentence(formatChangedSettings(report.settings))}</p>`}
     <dl class="figures">
       ${statistics.map(([value, what]) => renderStatistic(what, value))}

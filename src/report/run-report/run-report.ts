@@ -14,6 +14,7 @@ import { evacuationNeedsTargetNode } from '../../model/guests/evacuation-method.
 import type { RecordedPause, RunState } from '../../engine/journal/run-state.ts';
 import { replayJournalEntries } from '../../engine/journal/run-state-reducer.ts';
 import { estimateNodeUpdateDurationMs } from '../estimates/estimates.ts';
+import { getRunAudit, type RunAudit } from './audit-lines.ts';
 import { buildGuestHistories, computeMigrationTotals, wasGuestInterrupted, type GuestHistory } from './guest-history.ts';
 import { listTemporaryChangeRecords, type TemporaryChangeRecord } from '../status/temporary-changes.ts';
 import { buildMachineStatusRows, listMachineOutcomes, type MachineStatusRow } from '../status/machine-rows.ts';
@@ -34,9 +35,9 @@ import { listSkippedMachines } from '../../engine/journal/skipped-machines.ts';
 import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/journal/outcome.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import type { RunTargets } from '../../model/plan/targets.ts';
-import { getInstalledPackages } from '../../engine/journal/machine-changes.ts';
+import { getInstalledPackages, hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
 
-export interface RunReport {
+export interface RunReport extends RunAudit {
   /** The format version is incremented when the meaning of a field changes. */
   readonly format: 1;
   readonly run: string;
@@ -46,13 +47,12 @@ export interface RunReport {
   readonly version: string;
   readonly phase: RunState['phase'];
   readonly outcome: RunOutcome;
+  readonly changed: boolean;
   readonly machines: readonly NamedMachineOutcome[];
   /** A one-line summary of the outcome. */
   readonly headline: string;
   readonly only: readonly string[];
   readonly targets?: RunTargets;
-  /** The user who started the run, if known. */
-  readonly by?: string;
   /** The settings that differed from their defaults. Early releases did not record them. */
   readonly settings?: readonly string[];
   readonly beganAtMs: number;
@@ -179,10 +179,12 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     version: state.version,
     phase: state.phase,
     outcome: getRunOutcome(state),
+    changed: hasRunChangedAnything(state),
     machines: listMachineOutcomes(state),
     headline: state.phase === 'paused' ? formatRunOutcome(state) : formatRunHeadline(state),
     only: state.only,
-    ...omitUndefined({ by: state.by, settings: state.settings }),
+    ...getRunAudit(state),
+    ...omitUndefined({ settings: state.settings }),
     beganAtMs: state.beganAtMs,
     lastAtMs: state.lastAtMs,
     workedMs: getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses),

@@ -10,6 +10,7 @@ import {
   formatPauseTitle,
   formatChangedSettings,
 } from '../status/results.ts';
+import { listAuditLines } from './audit-lines.ts';
 import type { RunReport } from './run-report.ts';
 import {
   buildReportSections,
@@ -37,6 +38,7 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
   return [
     ...wrapWithIndent('', `${report.cluster}: ${formatReportHeadline(report)}`, width).map((line) => colourize(colourName, line)),
     ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
+    ...listAuditLines(report).flatMap((line) => wrapWithIndent('  ', line, width)),
     ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
     ...(paused === undefined

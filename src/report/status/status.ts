@@ -1,4 +1,5 @@
 /** Formats the status of a run for `proxroll status`, for the end of `proxroll run`, and for systemd. */
+import { hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -192,6 +193,7 @@ export function buildRunStatusJson(state: RunState, nowMs?: number, earlierRuns:
     version: state.version,
     phase: state.phase,
     outcome: getRunOutcome(state),
+    changed: hasRunChangedAnything(state),
     machines: listMachineOutcomes(state),
     ...(state.cancelling === undefined || isRunOver(state) ? {} : { cancelling: state.cancelling }),
     beganAtMs: state.beganAtMs,

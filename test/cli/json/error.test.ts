@@ -49,7 +49,7 @@ for (const [error, code, exitCode] of [
 test('adds the error to a result that was complete before the command failed', async () => {
   const service = await createServiceWithPausedRun();
   const refused = await service.calls(['run', '--yes', '--json']);
-  assert.deepEqual(Object.keys(JSON.parse(refused.out) as object), ['outcome', 'findings', 'error']);
+  assert.deepEqual(Object.keys(JSON.parse(refused.out) as object), ['outcome', 'findings', 'changed', 'error']);
   assert.deepEqual([refused.exit, readError(refused.out).code], [4, 'paused']);
   assert.match(readError(refused.out).message, /is paused, so nothing was started$/);
   const status = await service.calls(['status', '--json']);
