@@ -6,8 +6,11 @@ export interface StepSituation {
   readonly step: Step;
   /** True if the step brings a machine back into service. */
   readonly restoresService: boolean;
-  /** `under-way` means that an earlier attempt may still be taking effect, so the next one may only have to follow it. */
-  readonly progress: 'not-started' | 'started' | 'under-way';
+  /**
+   * `without-effect` means that the step has started, but is known to have changed nothing. `under-way` means that an earlier attempt may
+   * still be taking effect, so the next one may only have to follow it.
+   */
+  readonly progress: 'not-started' | 'without-effect' | 'started' | 'under-way';
   /** The steps of the run that have started or finished. */
   readonly startedSteps: readonly Step[];
 }
@@ -26,9 +29,10 @@ export function getStepConditions({ step, restoresService, progress, startedStep
   const isNewWork = !restoresService && progress !== 'under-way';
   const isNewDisruption = isNewWork && isDisruptiveStep(step);
   const isNewNodeDisruption = isNewDisruption && !isMachineStep(step);
+  const effectiveSteps = startedSteps.filter(({ id }) => id !== step.id || progress !== 'without-effect');
   return {
     requests: isNewWork ? 'pause-and-cancel' : progress === 'not-started' ? 'pause' : 'none',
-    needsOpenWindow: isNewDisruption && !(isMachineStep(step) && startedSteps.some((other) => commitsToTurn(other, step.node))),
+    needsOpenWindow: isNewDisruption && !(isMachineStep(step) && effectiveSteps.some((other) => commitsToTurn(other, step.node))),
     waitsForAlerts: isNewNodeDisruption,
     needsAdmission: isNewNodeDisruption,
     asksDisruptionGate: isGatedStep(step),

@@ -50,3 +50,11 @@ test("keeps to the window after a mere check, after another machine's upgrade, a
   assert.equal(listConditions('guests:restart', { startedSteps }), 'pause-and-cancel window gate');
   assert.equal(listConditions('reboot', { startedSteps: [createStep('upgrade')] }), 'pause-and-cancel window plan alerts gate');
 });
+
+test("keeps to the window if the machine's upgrade has started without changing anything", () => {
+  const startedSteps = [createStep('guests:upgrade')];
+  assert.equal(listConditions('guests:upgrade', { startedSteps, progress: 'without-effect' }), 'pause-and-cancel window gate');
+  assert.equal(listConditions('guests:upgrade', { startedSteps, progress: 'started' }), 'pause-and-cancel gate');
+  const afterSnapshot = [createStep('guests:snapshot'), ...startedSteps];
+  assert.equal(listConditions('guests:upgrade', { startedSteps: afterSnapshot, progress: 'without-effect' }), 'pause-and-cancel gate');
+});

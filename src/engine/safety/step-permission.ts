@@ -70,13 +70,14 @@ export async function confirmStepAllowed(step: Step, context: RunContext): Promi
 }
 
 /**
- * Asks only for the requests and the window of a started step, which needs no other machine. A handler calls this after slow queries.
+ * Asks only for the requests and the window of a started step that has changed nothing yet, which needs no other machine. A handler calls
+ * this after slow queries.
  *
  * @throws PauseError, ProcessStoppedError or CancelRequestedError.
  */
 export async function confirmStepNotHalted(stepId: StepId, context: RunContext): Promise<void> {
   const step = context.state().steps.get(stepId)?.step;
-  if (step !== undefined) await assertNotHalted(step, getConditions(step, 'started', context), context);
+  if (step !== undefined) await assertNotHalted(step, getConditions(step, 'without-effect', context), context);
 }
 
 /**

@@ -164,7 +164,8 @@ function attemptUntilDone(
     if (result.yes) return { value: result };
     const status = failure === undefined ? result : { evidence: failure.message, ...omitUndefined({ timeoutCode: result.timeoutCode }) };
     if (failure instanceof StepNotStartedError) {
-      if (progress === 'not-started' || failure instanceof StepNotAllowedError) progress = 'started';
+      if (progress === 'not-started') progress = 'without-effect';
+      else if (progress === 'under-way' && failure instanceof StepNotAllowedError) progress = 'started';
       return { status };
     }
     progress = getProgress(result);
@@ -184,5 +185,6 @@ function attemptUntilDone(
 
 /** Only a probe that asks for another attempt proves that the last one is over. */
 function getProgress(result: StepFailure): StepProgress {
-  return 'again' in result && result.underWay !== true ? 'started' : 'under-way';
+  if (!('again' in result) || result.underWay === true) return 'under-way';
+  return result.hadNoEffect === true ? 'without-effect' : 'started';
 }

@@ -81,9 +81,16 @@ export type StepProbeResult =
   | (PendingStepStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number; readonly isInterruptible?: boolean })
   /**
    * The step should be retried after `afterMs` if it has attempts left. `underWay` means that the attempt has to finish operations that are
-   * in progress, so it runs even after a request to pause or outside a maintenance window.
+   * in progress, so it runs even after a request to pause or outside a maintenance window. `hadNoEffect` means that the earlier attempts
+   * have changed nothing.
    */
-  | (PendingStepStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number; readonly underWay?: boolean });
+  | (PendingStepStatus & {
+      readonly yes: false;
+      readonly again: true;
+      readonly afterMs?: number;
+      readonly underWay?: boolean;
+      readonly hadNoEffect?: boolean;
+    });
 
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function createPauseOnTimeoutHandler(

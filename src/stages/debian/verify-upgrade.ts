@@ -107,7 +107,9 @@ export async function verifyUpgrade(
     };
   }
   // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
-  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, evidence, again: true };
+  const hadNoEffect = audit.value === '' && missing.length === set.changes.length;
+  if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length))
+    return { yes: false, evidence, again: true, hadNoEffect };
   const held = await listHeldPackages(missing, node, context);
   // A finished job would keep the resumed step from running apt again.
   if (unit === 'succeeded' && missing.length > 0) await removeSystemdJob(shell, upgradeUnitName(context.state().run), 'succeeded');
