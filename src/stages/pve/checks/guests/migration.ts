@@ -6,6 +6,9 @@ import { checkForbiddenHaTargets } from './ha-targets.ts';
 import { listGuestsToMigrate, getGuestPlacementForDrain } from './placement.ts';
 import { type PreflightCheck, type PreflightContext, type FindingWithoutCheckName, type PreflightCheckFindings } from '../check-context.ts';
 import { findMissingOptionalPaths, findMissingPathsNeededToStartGuest } from '../../../../model/guests/host-paths.ts';
+import { hasMixedNodeVersions, withPendingPackages } from '../../../../model/cluster/node-versions.ts';
+import type { NodeFacts } from '../../../../model/cluster/node.ts';
+import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { getPveRelease } from '../../../../model/cluster/pve-release.ts';
 import { checkHaTargetReleases, checkReturnFromNewerRelease } from './mixed-releases.ts';
 import { keepsGuestsInPlace } from './held-reboots.ts';
@@ -19,9 +22,26 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
   const downgrades = context.checkedNodes.flatMap(({ name }) => checkDowngradeBelowUids(name, context));
   if (membership.kind === 'lone' || membership.noContactReason !== undefined) return downgrades;
   // A node whose release is unknown has no valid target at all. Another check reports that once, instead of once per guest.
-  const nodes = context.checkedNodes
-    .filter((node) => getPveRelease(node).known && !keepsGuestsInPlace(node.name, context))
-    .map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
+  const nodes = context.checkedNodes.filter((node) => getPveRelease(node).known && !keepsGuestsInPlace(node.name, context));
+  if (!hasMixedNodeVersions(context.cluster)) return [...checkGuestsOfNodes(nodes, context), ...downgrades];
+  // The guests of a node that gets no update only have to move in a later run, when the other nodes have the versions of this one.
+  const idle = nodes.filter((node) => !context.willEvacuate(node.name) && hasNoPendingPackages(node));
+  const busy = nodes.filter((node) => !idle.includes(node));
+  return [...checkGuestsOfNodes(busy, context), ...checkGuestsOfNodes(idle, predictContextAfterRun(context)), ...downgrades];
+};
+
+function hasNoPendingPackages({ host }: NodeFacts): boolean {
+  return host.answered && host.facts.pending.known && isEmptyPackageSet(host.facts.pending.value);
+}
+
+function predictContextAfterRun(context: PreflightContext): PreflightContext {
+  const { plannedTurns: _turns, ...cluster } = context.cluster;
+  const isPatched = ({ name }: NodeFacts): boolean => context.checkedNodes.some((node) => node.name === name);
+  return { ...context, cluster: { ...cluster, nodes: cluster.nodes.map((node) => (isPatched(node) ? withPendingPackages(node) : node)) } };
+}
+
+function checkGuestsOfNodes(checked: readonly NodeFacts[], context: PreflightContext): readonly FindingWithoutCheckName[] {
+  const nodes = checked.map(({ name }) => ({ name, homeless: getGuestPlacementForDrain(name, context).unplaceable }));
   return [
     ...describeUnmovableGuests(
       nodes.flatMap(({ homeless }) => homeless),
@@ -39,9 +59,8 @@ export const checkGuestsCanMigrate: PreflightCheck = (context) => {
         checkFilesNeededAtStart(placeable, name, context),
       ].flat();
     }),
-    ...downgrades,
   ];
-};
+}
 
 /**
  * Reports containers with an optional device that another node lacks. On that node, the container would start without the device and report
