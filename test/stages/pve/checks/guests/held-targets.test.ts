@@ -28,3 +28,8 @@ expect: { run: paused, pause: drain.no-target }`);
   const [pause] = events.flatMap((event) => (event.type === 'run.paused' ? [event] : []));
   assert.match(pause?.advice ?? '', /^to release the hold: proxroll unhold pve1, or /);
 });
+
+test('the first advice for a guest whose targets are on hold is to release one', async () => {
+  const { history } = await run('nodes: { pve1: { hold: disk }, pve3: { hold: disk } }\nexpect: { run: blocked }');
+  assert.match(history.printed, /\[guest-moves\].*; next: to release the hold: proxroll unhold pve1\b.*shut it down/);
+});

@@ -50,8 +50,8 @@ export function suggestFixesForUnmovableGuests(guests: readonly GuestFacts[], co
     (cluster) =>
       guests.every((guest) => canMigrate({ ...context, cluster, guest })) && canAllBePlaced(unchanged, { ...context, cluster }, context),
   );
-  const last = [...stay, ...(release === undefined ? [] : [{ how: release }])];
-  return [...moves.slice(0, maxSuggestedFixes - last.length), ...last];
+  const first = release === undefined ? [] : [{ how: release }];
+  return [...first, ...moves.slice(0, maxSuggestedFixes - first.length - stay.length), ...stay];
 }
 
 /** @param policy The policy to give all the guests, or `undefined` to keep theirs. */
