@@ -1,4 +1,5 @@
 /** Computes the state of a run by replaying its journal, one entry at a time. */
+import { findEndOfCancelledPauseMs } from '../../model/time/active-duration.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   getBootedKernel,
@@ -301,7 +302,7 @@ function reduceEvent(
     case 'run.abandoned':
       return {
         phase: 'abandoned',
-        pauses: closeOpenPauses(state, at),
+        pauses: closeOpenPauses(state, findEndOfCancelledPauseMs(paused?.atMs ?? at, listStepStartsMs(state), at)),
         ...omitUndefined({
           refused: event.refused,
           handedOver: event.handedOver,
@@ -327,6 +328,10 @@ function removeUnfinishedSteps({ steps, droppedSteps }: MutableCollections, mach
   for (const { step } of unfinished) steps.delete(step.id);
   droppedSteps.push(...unfinished.filter(({ status }) => status === 'in-flight'));
   return unfinished;
+}
+
+function listStepStartsMs({ steps }: RunState): readonly number[] {
+  return [...steps.values()].flatMap((stepState) => (stepState.status === 'waiting' ? [] : [stepState.startedAtMs]));
 }
 
 function closeOpenPauses({ pauses }: RunState, at: number): RunState['pauses'] {

@@ -27,6 +27,11 @@ export function listUnpausedIntervals(
   return from < toMs ? [...intervals, [from, toMs]] : intervals;
 }
 
+/** Returns when the pause of a cancelled run ended. The steps that revert its changes count as work. */
+export function findEndOfCancelledPauseMs(pausedAtMs: number, stepStartsMs: readonly number[], runEndedAtMs: number): number {
+  return Math.min(runEndedAtMs, ...stepStartsMs.filter((atMs) => atMs > pausedAtMs));
+}
+
 export function getDurationExcludingPausesMs(fromMs: number, toMs: number, pauses: readonly TimeInterval[]): number {
   return listUnpausedIntervals(fromMs, toMs, pauses).reduce((sum, [from, to]) => sum + to - from, 0);
 }

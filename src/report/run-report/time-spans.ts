@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
-import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
+import { findEndOfCancelledPauseMs, getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import type { StepId } from '../../model/plan/step.ts';
 import { createJournalReducer } from '../../engine/journal/run-state-reducer.ts';
 
@@ -129,10 +129,12 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
         executingNode = event.node;
         break;
       }
-      case 'run.abandoned':
+      case 'run.abandoned': {
         abandonSpans(at, () => true);
-        endPause(at);
+        const startsMs = steps.map(({ startedAtMs }) => startedAtMs);
+        endPause(findEndOfCancelledPauseMs(pauses.at(-1)?.startedAtMs ?? at, startsMs, at));
         break;
+      }
       default:
     }
     const state = reduce(entry);
