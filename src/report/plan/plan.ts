@@ -192,6 +192,7 @@ function listNodeFacts(
       { ...nodePlan, guests: nodePlan.guests.filter((guest) => !unmovable.includes(guest)) },
       describeMigrationTargets(nodePlan),
     ),
+    ...describeMovesAfterUpgrade(nodePlan),
     ...describeAdditionalDisruptions(nodePlan),
     ...formatLabelledNames(
       'cannot move: ',
@@ -240,7 +241,6 @@ function describePackages({ set }: NodePlan): string {
  * downtime.
  */
 function describeGuests({ guests, steps }: NodePlan, targets: readonly string[]): readonly string[] {
-  if (guests.length === 0) return [];
   const moving = guests.filter((guest) => evacuationNeedsTargetNode(guest.method));
   const titles = (...methods: readonly EvacuationMethod[]) =>
     guests.filter((guest) => methods.includes(guest.method)).map((guest) => guest.title);
@@ -257,6 +257,14 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
     ...formatLabelledNames('may go down with the node: ', titles('leave')),
     ...formatLabelledNames('prevents the reboot: ', titles('block')),
   ];
+}
+
+/** With `drain: when-rebooting`, the plan has the node's moves but no list of its guests. */
+function describeMovesAfterUpgrade(nodePlan: NodePlan): readonly string[] {
+  const moves = (nodePlan.out ?? []).filter(({ from }) => from === nodePlan.node);
+  if (nodePlan.drained || nodePlan.guests.length > 0 || moves.length === 0) return [];
+  const memory = formatBytes(moves.reduce((sum, { bytes }) => sum + bytes, 0));
+  return [[`moves ${pluralize(moves.length, 'guest')}`, memory, ...describeMigrationTargets(nodePlan)].join(', ')];
 }
 
 /** Gives one line to each reason why guests with the policy `migrate-or-shutdown` are shut down. */

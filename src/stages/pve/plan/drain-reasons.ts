@@ -55,6 +55,11 @@ export function describeDrainReason(set: PackageSet, cluster: ClusterState, sett
   ].join(', and ');
 }
 
+/** Returns the plan's note for a node whose HA guests all keep running on it. */
+export function describeMaintenanceWithoutMoves(set: PackageSet, cluster: ClusterState, setting: DrainSetting): string {
+  return `in HA maintenance for the upgrade, because ${describeDrainReason(set, cluster, setting)}`;
+}
+
 /** Returns the plan's note, which also names the setting that avoids the drain. */
 export function describeDrainWithoutReboot(set: PackageSet, scope: DrainScope, cluster: ClusterState, setting: DrainSetting): string {
   if (setting === 'always') return 'emptied without a reboot, because of "drain: always"';

@@ -24,7 +24,7 @@ import {
 } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
-import { chooseDrainScope, describeDrainWithoutReboot } from './drain-reasons.ts';
+import { chooseDrainScope, describeDrainWithoutReboot, describeMaintenanceWithoutMoves } from './drain-reasons.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { describeFileServerRestart } from './file-server-restarts.ts';
 import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
@@ -201,6 +201,7 @@ export function buildNodePlan(
   const leaving = listActiveGuests(cluster, name)
     .filter((guest) => isGuestInDrainScope(guest, leavingScope, cluster, config))
     .map((guest) => planGuestEvacuation(guest, cluster, config));
+  const hasMoves = leaving.length > 0 || (scope === 'ha' && expectsHaGuests);
   // Guests with a shutdown policy keep running if the node does not reboot.
   const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return {
@@ -220,7 +221,8 @@ export function buildNodePlan(
           ? undefined
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         rebootReasons.length === 0 && cephSteps.length === 0 ? describeUnusedFixes(name, facts.unusedFixes)?.why : undefined,
-        !reboots && (leaving.length > 0 || scope === 'ha') ? describeDrainWithoutReboot(set, scope, cluster, config.drain) : undefined,
+        !reboots && hasMoves ? describeDrainWithoutReboot(set, scope, cluster, config.drain) : undefined,
+        scope === 'ha' && !hasMoves ? describeMaintenanceWithoutMoves(set, cluster, config.drain) : undefined,
         describeEarlyShutdown(planned, name, set, cluster, config),
         describeFileServerRestart(name, steps, set, cluster, config),
         describeStaleReplicas(name, getDrainScope(steps), cluster, config),

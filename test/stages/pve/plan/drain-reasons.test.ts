@@ -4,6 +4,7 @@ import { knownValue } from '../../../../src/model/query-result.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { computePlanDigest } from '../../../../src/model/plan/plan-facts.ts';
 import { getDrainScope } from '../../../../src/model/plan/drain-scope.ts';
+import { formatPlan } from '../../../../src/report/plan/plan.ts';
 import { clusterState, config, guest, ha, packageSet, service } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
@@ -101,4 +102,14 @@ test('does not let the approval of a drain of HA guests cover a full drain', () 
     steps: nodePlan.steps.map((step) => (step.kind === 'drain' ? { id: step.id, kind: step.kind, node: step.node, why: step.why } : step)),
   }));
   assert.notEqual(computePlanDigest({ ...plan, nodePlans }), computePlanDigest(plan));
+});
+
+test('does not say that HA guests leave if the only one keeps running', () => {
+  const [nodePlan] = planWithHaGuest(['pve-manager'], {}, { guests: { policy: { 102: 'shutdown' } } }).nodePlans;
+  assert.equal(nodePlan?.note, "in HA maintenance for the upgrade, because pve-manager would restart the node's HA services");
+});
+
+test('lists the moves of a drain that follows the upgrade', () => {
+  const plan = planWithHaGuest(['proxmox-kernel-6.14.11-1-pve-signed'], {}, { drain: 'when-rebooting' });
+  assert.match(formatPlan(plan, { width: 80, colour: false }), /^ +moves 2 guests, \d+ GiB, to pve\d/m);
 });
