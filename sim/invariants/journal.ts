@@ -4,7 +4,7 @@
  */
 import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
 import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
-import { getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import { describeTemporaryChange, getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
 import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
@@ -89,11 +89,16 @@ const fileServer = 'smbd.service';
 export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
-  const open = listUnrevertedChanges(journal).find((change) => !reported.some((line) => line.includes(change)));
+  const unreverted = listUnrevertedChanges(journal);
+  const open = unreverted.find((change) => !reported.some((line) => line.includes(change)));
   if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
-  const blocked = world.nodes.find(({ files }) => [...files.keys()].some((path) => path.includes('/pve-ha-lrm.service.d/')));
+  const blocked = world.nodes.find(
+    ({ name, files }) =>
+      [...files.keys()].some((path) => path.includes('/pve-ha-lrm.service.d/')) &&
+      !unreverted.includes(getReportedName({ kind: 'lrm-blocked', node: name })),
+  );
   if (blocked !== undefined) return `pve-ha-lrm is still blocked on ${blocked.name}`;
   const noout = [...world.ceph.nooutHosts].find((host) => !atStart.noout.includes(host));
   if (noout !== undefined) return `noout is still set on ${noout}`;
@@ -244,6 +249,7 @@ function listReportedLeftovers(journal: RunHistory['journal']): string[] {
 
 function getReportedName(change: TemporaryChange): string {
   if (change.kind === 'hook') return `hook ${change.call.hook} after ${change.call.subject.title}`;
+  if (change.kind === 'lrm-blocked') return describeTemporaryChange(change);
   if (change.kind === 'kernel-trial') return `${change.node} boots kernel ${change.before} by default`;
   return 'title' in change ? change.title : change.kind === 'closed' ? change.text : getTemporaryChangeId(change);
 }
