@@ -107,7 +107,7 @@ export type TemporaryChange =
   /** The guest was stopped through the HA manager. `requested` is its previous HA state. */
   | (GuestChangeBase<'ha-stopped'> & {
       readonly requested: string;
-      /** True while the HA manager only ignores the guest, because the node's update needs no shutdown. */
+      /** True while the HA manager only ignores the guest, which has not been shut down. */
       readonly keepsRunning?: true;
     })
   /** The HA manager moved the guest and will not move it back, because failback is disabled or the run requested the move. */

@@ -1,6 +1,7 @@
 /** Finds out with which machine type VMs were started, where another node's QEMU may be too old for them. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
+import { vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getNodeOrThrow, type ClusterState, type RunningMachine } from '../../../model/cluster/cluster-state.ts';
 import { getNewestMachineVersion, isDowngradePending, withPendingPackages } from '../../../model/cluster/node-versions.ts';
@@ -10,7 +11,7 @@ import { compareVersions } from '../../../model/packages/version.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { runningMachinesQuery } from '../clients/running-machines.ts';
 import { getPveRelease } from '../../../model/cluster/pve-release.ts';
-import type { RefreshedClusterState } from './refresh.ts';
+import { refreshClusterState, type RefreshedClusterState } from './refresh.ts';
 
 /**
  * The query costs a second and 137 MB, so a node is asked only about QEMU processes that are new. Nothing is read if the nodes had the same
@@ -32,39 +33,67 @@ export async function addRunningMachines(
 }
 
 /**
- * Returns a function that adds the machine types of the VMs that have started on a node since the whole cluster state was read. A drain
- * needs them, because it only lists the guests again. The function remembers the answers until the node boots.
+ * Returns a function that adds the machine types of the VMs that have started since the whole cluster state was read. Steps that move guests
+ * need them, because they only list the guests again. Nothing is read unless a VM may go to a node with an older QEMU.
+ *
+ * @param mayMoveTo - Returns whether the step may send the VM to that node.
  */
 export function createStartedVmReader(
-  name: string,
+  mayMoveTo: (guest: GuestFacts, target: string) => boolean,
   context: RunContext,
 ): (listed: RefreshedClusterState) => Promise<RefreshedClusterState> {
   const machines = new Map<number, RunningMachine>();
-  return async (listed) => {
-    const { cluster, guests, booted } = listed;
-    const node = getNodeOrThrow(cluster, name);
-    if (!node.online || !cluster.nodes.some((other) => isNewer(node, other))) return listed;
-    if (booted.has(name)) machines.clear();
-    const started = guests
+  const readStartedVms = async (node: NodeFacts, { cluster, guests, booted }: RefreshedClusterState): Promise<void> => {
+    const { name } = node;
+    const older = cluster.nodes.filter((other) => isNewer(node, other));
+    const vms = guests
       .filter((guest) => guest.kind === 'qemu' && guest.node === name && mayGuestBeRunning(guest))
-      .filter((guest) => booted.has(name) || !isMachineAccountedFor(guest, node, cluster));
-    if (started.length === 0) return listed;
-    if (started.some(({ vmid }) => machines.get(vmid)?.machine.known !== true)) {
-      const read = await tryQuery(getHostShell(context, name), runningMachinesQuery(name));
-      for (const { vmid } of started) machines.set(vmid, { machine: pickMachine(read, vmid), process: undefined });
-    }
+      .filter((guest) => older.some((target) => mayMoveTo(guest, target.name)));
+    if (!node.online || vms.length === 0) return;
+    const shell = getHostShell(context, name);
+    const pids = await tryQuery(shell, vmProcessesQuery);
+    const started = vms.flatMap(({ vmid }) => {
+      // A process id says nothing after a boot.
+      if (!pids.known || booted.has(name)) return [{ vmid, process: undefined }];
+      const pid = pids.value[vmid];
+      if (pid === undefined) return [];
+      const process = identifyProcess(node, pid);
+      const known = machines.get(vmid) ?? cluster.runningMachines?.[vmid];
+      const isKnown = known === undefined ? runsReplacedQemu(pid, node, cluster) : isMachineOfProcess(known, process);
+      return isKnown ? [] : [{ vmid, process }];
+    });
+    if (started.length === 0) return;
+    const read = await tryQuery(shell, runningMachinesQuery(name));
+    for (const { vmid, process } of started) machines.set(vmid, { machine: pickMachine(read, vmid), process });
+  };
+  return async (listed) => {
+    const { cluster } = listed;
+    await Promise.all(cluster.nodes.map((node) => readStartedVms(node, listed)));
+    if (machines.size === 0) return listed;
     return { ...listed, cluster: { ...cluster, runningMachines: { ...cluster.runningMachines, ...Object.fromEntries(machines) } } };
   };
 }
 
+/** Returns the cluster state with the current machine types of the node's VMs. It is the cached state unless another node has an older QEMU. */
+export async function readMachinesOfNode(name: string, context: RunContext): Promise<ClusterState> {
+  const cached = context.getClusterState();
+  if (!cached.nodes.some((other) => isNewer(getNodeOrThrow(cached, name), other))) return cached;
+  const addStartedVms = createStartedVmReader(({ node }) => node === name, context);
+  return (await addStartedVms(await refreshClusterState(context))).cluster;
+}
+
 /** If the nodes began with the same QEMU, nothing was read. A VM whose QEMU has been replaced on disk was then started on that version. */
-function isMachineAccountedFor({ vmid }: GuestFacts, { host }: NodeFacts, { runningMachines }: ClusterState): boolean {
-  if (runningMachines !== undefined) return runningMachines[vmid] !== undefined;
-  if (!host.answered) return false;
-  const { vmProcesses, staleProcesses } = host.facts;
-  return (
-    vmProcesses?.known === true && staleProcesses?.known === true && staleProcesses.value.some(({ pid }) => pid === vmProcesses.value[vmid])
-  );
+function runsReplacedQemu(pid: number, { host }: NodeFacts, { runningMachines }: ClusterState): boolean {
+  const stale = host.answered ? host.facts.staleProcesses : undefined;
+  return runningMachines === undefined && stale?.known === true && stale.value.some((process) => process.pid === pid);
+}
+
+function identifyProcess({ host }: NodeFacts, pid: number | undefined): string | undefined {
+  return pid === undefined || !host.answered || !host.facts.bootId.known ? undefined : `${host.facts.bootId.value}/${pid}`;
+}
+
+function isMachineOfProcess({ machine, process }: RunningMachine, current: string | undefined): boolean {
+  return current !== undefined && process === current && machine.known;
 }
 
 function pickMachine(read: QueryResult<Readonly<Record<number, string>>>, vmid: number): QueryResult<string> {
@@ -80,20 +109,21 @@ function isNewer(node: NodeFacts, other: NodeFacts): boolean {
 }
 
 async function readNode(
-  { name: node, host }: NodeFacts,
+  facts: NodeFacts,
   cluster: ClusterState,
   reachable: readonly HostShell[],
   earlier: NonNullable<ClusterState['runningMachines']>,
 ): Promise<readonly (readonly [vmid: number, RunningMachine])[]> {
+  const { name: node, host } = facts;
   const shell = reachable.find((candidate) => candidate.host.name === node);
   if (shell === undefined || !host.answered) return [];
-  const { vmProcesses, bootId } = host.facts;
+  const { vmProcesses } = host.facts;
   const vms = valueOrDefault(cluster.guests, []).flatMap(({ vmid, kind, node: location }) => {
     const pid = vmProcesses?.known === true ? vmProcesses.value[vmid] : undefined;
     if (kind !== 'qemu' || location !== node || (vmProcesses?.known === true && pid === undefined)) return [];
-    const process = pid === undefined || !bootId.known ? undefined : `${bootId.value}/${pid}`;
+    const process = identifyProcess(facts, pid);
     const before = earlier[vmid];
-    return [{ vmid, process, cached: process !== undefined && before?.process === process && before.machine.known ? before : undefined }];
+    return [{ vmid, process, cached: before !== undefined && isMachineOfProcess(before, process) ? before : undefined }];
   });
   const read = vms.every(({ cached }) => cached !== undefined)
     ? knownValue<Readonly<Record<number, string>>>({})

@@ -24,6 +24,7 @@ import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { listRefusingHaTargets, listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
@@ -108,8 +109,12 @@ export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMainte
     for (const target of chooseTarget(guest, cluster, context)) await moveAhead(guest, target, cluster, step, context);
 }
 
-/** Moves the guests for which the HA manager could pick a node that refuses them, or from which they could not return. */
-export async function moveGuestsToSuitableVersions(step: EnableHaMaintenanceStep, context: RunContext): Promise<void> {
+/**
+ * Moves the guests for which the HA manager could pick a node that refuses them, or from which they could not return.
+ *
+ * @param known - The cluster with the current machine types of the node's VMs.
+ */
+export async function moveGuestsToSuitableVersions(step: EnableHaMaintenanceStep, known: ClusterState, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   const listGuests = (cluster: ClusterState): readonly GuestFacts[] =>
     listActiveGuests(cluster, step.node).filter(
@@ -119,8 +124,9 @@ export async function moveGuestsToSuitableVersions(step: EnableHaMaintenanceStep
         listSuitableHaTargets(guest, cluster, config).length > 0 &&
         !hasBegunToLeave(guest, cluster),
     );
-  if (listGuests(context.getClusterState()).length === 0) return;
-  const { cluster } = await refreshClusterState(context);
+  const machines = omitUndefined({ runningMachines: known.runningMachines });
+  if (listGuests({ ...context.getClusterState(), ...machines }).length === 0) return;
+  const cluster = { ...(await refreshClusterState(context)).cluster, ...machines };
   for (const guest of listGuests(cluster)) {
     const [target] = chooseTarget(guest, cluster, context, listSuitableHaTargets(guest, cluster, config));
     const isLeaving = target !== undefined && (await moveAhead(guest, target, cluster, step, context));

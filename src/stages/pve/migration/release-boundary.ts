@@ -23,8 +23,7 @@ import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
  *
  * @throws PauseError
  */
-export function assertHaTargetsOnSuitableRelease(node: string, context: RunContext): void {
-  const cluster = context.getClusterState();
+export function assertHaTargetsOnSuitableRelease(node: string, cluster: ClusterState, context: RunContext): void {
   const risk = describeHaReleaseRisk(node, listActiveGuests(cluster, node), cluster, context.runtime.config);
   if (risk !== undefined)
     throw new PauseError('drain.refused', {

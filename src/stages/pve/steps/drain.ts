@@ -112,7 +112,12 @@ function createRecheck({ id, node }: DrainStep, areChecksOutdated: boolean, cont
 
 function createDrainSession(step: DrainStep, areChecksOutdated: boolean, context: RunContext): Session {
   const preconditions = consumePrefetchedPreconditions(step.node, context);
-  const addStartedVms = createStartedVmReader(step.node, context);
+  // The plan also moves guests of other nodes, to free memory.
+  const planned = context.state().plan?.nodePlans.find(({ node }) => node === step.node)?.out ?? [];
+  const addStartedVms = createStartedVmReader(
+    ({ vmid, node }) => node === step.node || planned.some((move) => move.vmid === vmid && move.from === node),
+    context,
+  );
   return createSession(context, {
     listGuests: async (upcoming) => {
       await ensureStorageServersLocated(context);

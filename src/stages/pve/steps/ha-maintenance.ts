@@ -25,6 +25,7 @@ import {
   moveNameServerBeforeHaMaintenance,
   moveStorageServersBeforeHaMaintenance,
 } from '../migration/ha-servers.ts';
+import { readMachinesOfNode } from '../discovery/running-machines.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease, mayFailbackCrossReleases } from '../migration/release-boundary.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
@@ -73,10 +74,11 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     const beganMs = clock.elapsed();
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await waitForOtherNodes(node, await context.refreshClusterState(), context);
     await assertNoHaGuestIsStarting(node, context);
-    assertHaTargetsOnSuitableRelease(node, context);
+    const cluster = await readMachinesOfNode(node, context);
+    assertHaTargetsOnSuitableRelease(node, cluster, context);
     await moveNameServerBeforeHaMaintenance(step, context, (cluster) => waitForOtherNodes(node, cluster, context));
     await moveStorageServersBeforeHaMaintenance(step, context);
-    await moveGuestsToSuitableVersions(step, context);
+    await moveGuestsToSuitableVersions(step, cluster, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     // A query may have been slow because another node has gone down.
@@ -257,14 +259,12 @@ async function assertNoHaGuestIsStarting(node: string, context: RunContext): Pro
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
   const policies = Object.values(context.runtime.config.guests.policy);
   if (!policies.includes('shutdown') && !policies.includes('migrate-or-shutdown')) return;
-  const drain = context.state().steps.get(buildNodeStepId(node, 'drain'))?.step;
-  const keepsRunning = drain?.kind === 'drain' && drain.onlyHa === true ? ({ keepsRunning: true } as const) : {};
   const { cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !mayGuestBeRunning(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'ha-stop') continue;
     const { requested } = guest.ha;
-    const change = { kind: 'ha-stopped', ...identifyGuest(guest, node), requested, ...keepsRunning } as const;
+    const change = { kind: 'ha-stopped', ...identifyGuest(guest, node), requested, keepsRunning: true } as const;
     await context.record({ type: 'change.made', change });
     await requestHaServiceStateChange(getLocalShell(context), getHaServiceId(guest), 'ignored');
   }

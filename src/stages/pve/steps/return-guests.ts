@@ -12,6 +12,9 @@ import { listChangesToRevert, recordManuallyStoppedGuests } from '../guest-decis
 import { getMigrationResultsByStep, guestMoverPollIntervalMs, moveGuests } from '../migration/mover.ts';
 import { evaluate } from '../migration/observe.ts';
 import { decideAndPerform } from '../migration/round.ts';
+import { refreshClusterState, type RefreshedClusterState } from '../discovery/refresh.ts';
+import { createStartedVmReader } from '../discovery/running-machines.ts';
+import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { beginRound, createSession } from '../migration/session.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { createNodeHealthReader, readRequestDuringReturn } from './return-permission.ts';
@@ -22,9 +25,16 @@ export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
     const deadlineMs = context.runtime.ports.clock.elapsed() + minutesToMs(context.runtime.config.deadlines.drain);
     // After a resume, the cached cluster state may date from when the node was still down.
     if (!getNodeOrThrow(context.getClusterState(), step.node).host.answered) await context.refreshClusterState();
+    const addStartedVms = createStartedVmReader(({ vmid }, target) => findGuestChange(context.state(), vmid)?.home === target, context);
+    const listGuests = async (): Promise<RefreshedClusterState> => addStartedVms(await refreshClusterState(context));
     const session = createSession(context, {
+      listGuests,
       onCommandSuccess: (move) => prefetchForNextNode(step, move, context),
-      readers: { request: () => readRequestDuringReturn(step, context), worsenedNode: createNodeHealthReader(context) },
+      readers: {
+        cluster: listGuests,
+        request: () => readRequestDuringReturn(step, context),
+        worsenedNode: createNodeHealthReader(context),
+      },
     });
     await decideAndPerform((situation) => recordManuallyStoppedGuests(step.node, situation), session);
     const result = await moveGuests({ goal: 'home', step }, session, deadlineMs);

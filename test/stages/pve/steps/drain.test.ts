@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StepNotAllowedError } from '../../../../src/engine/steps/transient-errors.ts';
 import { toPauseReason } from '../../../../src/model/run/pause.ts';
+import { getTemporaryChangeLabel } from '../../../../src/model/run/temporary-change.ts';
 import { drainHandler, stopGuestsHandler } from '../../../../src/stages/pve/steps/drain.ts';
-import { EngineHarness } from '../../../engine/harness.ts';
+import { EngineHarness, runInlineScenario } from '../../../engine/harness.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../../plan-builders.ts';
 
 const drain = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' } as const;
@@ -189,4 +190,29 @@ test('keeps the remaining guests running if the run has lost the cluster lock', 
     message: /Next: check whether another proxroll process took the lock; then: proxroll resume$/,
   });
   assert.equal(describeGuest(harness), 'running on pve2');
+});
+
+test('moves no guest if another node has gone down since the outdated facts were read', async () => {
+  const harness = await EngineHarness.fromScenario('{}');
+  harness.world.boot.cutPower(harness.world.node('pve3'), 'power', false);
+  await harness.advance(90_000);
+  await harness.startStep(drain);
+  const { code, reason } = await harness.driveToPause(drainHandler.run(drain, {}, harness.context));
+  assert.deepEqual([code, describeGuest(harness)], ['check.blocked', 'running on pve2']);
+  assert.match(reason.headline, /pve3 is offline/);
+});
+
+test('journals an HA guest as stopped only when it is shut down', async () => {
+  const { events } = await runInlineScenario(`
+intent: The guest must still run while its node enters HA maintenance
+world: three-nodes
+due: [pve2]
+guests: { 102: { ha: {} } }
+config: { ${shutdownPolicy} }
+expect: { run: finished }`);
+  const changes = events.flatMap((event) => (event.type === 'change.made' ? [getTemporaryChangeLabel(event.change)] : []));
+  assert.deepEqual(
+    changes.filter((label) => /^vm 102|maintenance/.test(label)),
+    ['vm 102 (db) ignored by HA on pve2', 'pve2 maintenance', 'vm 102 (db) stopped on pve2'],
+  );
 });

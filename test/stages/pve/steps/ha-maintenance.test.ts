@@ -114,7 +114,7 @@ config: { guests: { policy: { all: shutdown, 104: migrate } } }`);
   await enable(harness);
   assert.deepEqual(listRequests(harness), ['set vm:102 --state ignored', 'enable pve2']);
   assert.deepEqual(harness.context.state().temporaryChanges, [
-    { kind: 'ha-stopped', vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2', requested: 'started' },
+    { kind: 'ha-stopped', vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2', requested: 'started', keepsRunning: true },
     maintenance,
   ]);
 });
