@@ -98,7 +98,7 @@ function listGroundlessWarnings(announcement: Announcement | undefined, { world,
 function hasUpdateCommand(name: string, world: WorldSpec, config: string): boolean {
   const { guests, machines } = parseEntries(config);
   const vmid = /^(?:vm|ct) (\d+)$/.exec(name)?.[1];
-  const keys = vmid === undefined ? [name] : [vmid, world.guests?.[vmid]?.name];
+  const keys = vmid === undefined ? [name] : [vmid, world.guests?.[Number(vmid)]?.name];
   return Object.entries({ ...guests?.patch, ...machines }).some(
     ([key, entry]) => entry.update !== undefined && (keys.includes(key) || keys.includes(String(entry.vmid))),
   );
