@@ -18,9 +18,10 @@ interface LastBackup {
 }
 
 /** A backup that finished during the scenario replaces the one that the world began with. */
-function listLastBackups({ guests, tasks, beganMs }: SimCluster): readonly LastBackup[] {
+function listLastBackups({ guests, tasks, beganMs }: SimCluster, madeOn?: string): readonly LastBackup[] {
   const finished = new Map(tasks.all.filter(({ type, status }) => type === 'vzdump' && status === 'OK').map((task) => [task.id, task]));
-  return guests.all.flatMap(({ vmid, kind, home, template, spec: { backup = {} } }) => {
+  const selected = guests.all.filter(({ vmid, home }) => madeOn === undefined || (finished.get(`${vmid}`)?.node ?? home) === madeOn);
+  return selected.flatMap(({ vmid, kind, home, template, spec: { backup = {} } }) => {
     const task = finished.get(`${vmid}`);
     if (task !== undefined) return [{ vmid, kind, node: task.node, atMs: task.startedAtS * 1000, failed: false, deleted: false }];
     if (template || backup === 'none') return [];
@@ -32,11 +33,10 @@ function listLastBackups({ guests, tasks, beganMs }: SimCluster): readonly LastB
 /** Returns the node's vzdump logs by file name, each with its modification time. */
 export function buildVzdumpLogs(node: SimNode, world: SimCluster): ReadonlyMap<string, { readonly atMs: number; readonly text: string }> {
   return new Map(
-    listLastBackups(world).flatMap(({ vmid, kind, node: madeOn, atMs, failed }) => {
-      if (madeOn !== node.name) return [];
+    listLastBackups(world, node.name).map(({ vmid, kind, atMs, failed }) => {
       const time = new Date(atMs).toISOString().replace('T', ' ').slice(0, 19);
       const end = failed ? `ERROR: Backup of VM ${vmid} failed - job failed` : `INFO: Finished Backup of VM ${vmid} (00:00:40)`;
-      return [[`${kind}-${vmid}.log`, { atMs, text: `${time} INFO: Starting Backup of VM ${vmid} (${kind})\n${time} ${end}\n` }]];
+      return [`${kind}-${vmid}.log`, { atMs, text: `${time} INFO: Starting Backup of VM ${vmid} (${kind})\n${time} ${end}\n` }];
     }),
   );
 }

@@ -5,6 +5,7 @@
 import type { SimGuests } from '../guests/lifecycle.ts';
 import { formatLrmStatusFile, formatHaManagerStatusFile, type HaStatusWorld } from './ha/status.ts';
 import { listFavouredNodes } from './ha/placement.ts';
+import { cacheLastFormat } from '../runtime/cached-format.ts';
 import type { HaRuleSpec } from '../world/spec.ts';
 
 export interface ConfigFileWorld extends HaStatusWorld {
@@ -41,7 +42,7 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
     ].join('\n'),
   'user.cfg': ({ guests: { all } }) => {
     const listMembers = (name: string) => all.filter(({ pool }) => pool === name).map(({ vmid }) => vmid);
-    const pools = [...new Set(all.map(({ pool }) => pool))].filter((pool) => pool !== undefined).sort();
+    const pools = [...new Set(all.map(({ pool }) => pool).filter((pool) => pool !== undefined))].sort();
     return pools.map((name) => `pool:${name}::${listMembers(name).join(',')}::\n`).join('');
   },
   'replication.cfg': (world) =>
@@ -79,15 +80,25 @@ function isPve8(world: ConfigFileWorld): boolean {
 function formatHaResources(world: ConfigFileWorld): string {
   const hasGroups = isPve8(world);
   const groups = hasGroups ? (world.spec.ha?.rules ?? []) : [];
-  return world.ha.services.all
-    .map(({ sid, guest, requested, failback }) => {
+  return formatHaResourceRows(
+    world.ha.services.all.map(({ sid, guest, requested, failback }) => {
       const index = groups.findIndex(({ services, nodes }) => nodes !== undefined && services.includes(sid));
       const group = index >= 0 ? `group-${index + 1}` : hasGroups && !failback ? noFailbackGroup : undefined;
-      const options = `${group === undefined ? '' : `\tgroup ${group}\n`}${failback || hasGroups ? '' : '\tfailback 0\n'}`;
-      return `${guest.kind === 'qemu' ? 'vm' : 'ct'}: ${guest.vmid}\n\tstate ${requested}\n${options}\n`;
-    })
-    .join('');
+      return [guest.kind, guest.vmid, requested, group, failback || hasGroups];
+    }),
+  );
 }
+
+type HaResourceRow = readonly [kind: string, vmid: number, requested: string, group: string | undefined, omitsFailback: boolean];
+
+const formatHaResourceRows = cacheLastFormat((rows: readonly HaResourceRow[]) =>
+  rows
+    .map(([kind, vmid, requested, group, omitsFailback]) => {
+      const options = `${group === undefined ? '' : `\tgroup ${group}\n`}${omitsFailback ? '' : '\tfailback 0\n'}`;
+      return `${kind === 'qemu' ? 'vm' : 'ct'}: ${vmid}\n\tstate ${requested}\n${options}\n`;
+    })
+    .join(''),
+);
 
 function formatHaRules(world: ConfigFileWorld): string {
   return (world.spec.ha?.rules ?? [])

@@ -248,7 +248,8 @@ export class SimPmxcfs {
   #countGuestChanges(): number {
     const { writes } = this.guestList;
     if (this.#countedGuests?.writes !== writes) {
-      const files = this.#world.guests.all.flatMap(({ configPath, config }) => [configPath, config]);
+      const { all } = this.#world.guests;
+      const files = [...all.map(({ configPath }) => configPath), ...all.map(({ config }) => config)];
       const last = this.#countedGuests;
       const isSame = last?.files.length === files.length && files.every((text, index) => text === last.files[index]);
       this.#countedGuests = { writes, files, count: (last?.count ?? 0) + (isSame ? 0 : 1) };

@@ -3,6 +3,7 @@ import type { SimHaNode, SimHaService } from './state.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimCorosync } from '../corosync.ts';
 import type { SimHaManager } from './manager.ts';
+import { cacheLastFormat } from '../../runtime/cached-format.ts';
 import type { SimHosts } from '../../world/environment.ts';
 
 export interface HaStatusWorld extends SimHosts {
@@ -36,8 +37,8 @@ export function formatHaManagerState(world: HaStatusWorld): string {
     .filter(({ requestedAtMs }) => requestedAtMs > 0)
     .map(({ name, requested }) => `"${name}":{${requested ? '"maintenance":1' : ''}}`);
   const states = nodes.map(({ name, status }) => `"${name}":"${status}"`);
-  const services = listManagedServices(world).map((service) => formatServiceStatus(world, service));
-  return `${master}"node_request":{${requests.join()}},"node_status":{${states.join()}},"service_status":{${services.join()}}`;
+  const services = formatServiceStatuses(listManagedServices(world).map((service) => buildServiceRow(world, service)));
+  return `${master}"node_request":{${requests.join()}},"node_status":{${states.join()}},"service_status":{${services}}`;
 }
 
 function listKnownNodes(world: HaStatusWorld): readonly SimHaNode[] {
@@ -176,9 +177,26 @@ function getLrmState(world: HaStatusWorld, node: SimHaNode): string {
   return busy ? 'active' : 'wait_for_agent_lock';
 }
 
-function formatServiceStatus(world: HaStatusWorld, { guest, maintenanceNode, node, sid, state, target, uid }: SimHaService): string {
+type ServiceRow = readonly [
+  sid: string,
+  node: string,
+  state: string,
+  uid: string,
+  isRunning: boolean,
+  maintenanceNode: string | undefined,
+  target: string | undefined,
+];
+
+function buildServiceRow(world: HaStatusWorld, { guest, maintenanceNode, node, sid, state, target, uid }: SimHaService): ServiceRow {
   // A node that went down never reported that its guests stopped, so they still appear to be running.
-  const running = state === 'started' && (guest.up || world.findNode(node)?.lostAtMs !== undefined) ? '"running":1,' : '';
+  const isRunning = state === 'started' && (guest.up || world.findNode(node)?.lostAtMs !== undefined);
+  return [sid, node, state, uid, isRunning, maintenanceNode, target];
+}
+
+const formatServiceStatuses = cacheLastFormat((rows: readonly ServiceRow[]) => rows.map(formatServiceStatus).join());
+
+function formatServiceStatus([sid, node, state, uid, isRunning, maintenanceNode, target]: ServiceRow): string {
+  const running = isRunning ? '"running":1,' : '';
   const from = maintenanceNode === undefined ? '' : `"maintenance_node":"${maintenanceNode}",`;
   const to = target === undefined ? '' : `"target":"${target}",`;
   return `"${sid}":{${from}"node":"${node}",${running}"state":"${state}",${to}"uid":"${uid}"}`;

@@ -1,6 +1,6 @@
 /** Reads the state of the HA manager and sends requests to it. */
 import { z } from 'zod';
-import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { Writable } from '../../model/writable.ts';
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../model/cluster/cluster-state.ts';
 import {
   mutatingCommand,
@@ -137,13 +137,15 @@ function buildHaServices(status: HaManagerStatus, resources: readonly HaResource
   const requested = new Map(resources.map((resource) => [resource.sid, resource.requested]));
   const waiting = resources.filter((resource) => resource.requested !== 'ignored' && serviceStatus[resource.sid] === undefined);
   const services = Object.entries(serviceStatus).map(([sid, service]): HaServiceFacts => {
-    return {
+    const facts: Writable<HaServiceFacts> = {
       sid,
       node: service.node ?? '',
       state: service.state,
       requested: requested.get(sid) ?? 'removed',
-      ...omitUndefined({ target: service.target ?? undefined, maintenanceNode: service.maintenance_node ?? undefined }),
     };
+    if (typeof service.target === 'string') facts.target = service.target;
+    if (typeof service.maintenance_node === 'string') facts.maintenanceNode = service.maintenance_node;
+    return facts;
   });
   const queued = waiting.map(({ sid, requested: action }): HaServiceFacts => ({ sid, node: '', state: 'queued', requested: action }));
   return [...services, ...queued].sort((a, b) => (a.sid < b.sid ? -1 : 1));

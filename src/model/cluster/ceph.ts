@@ -103,7 +103,7 @@ export function formatCephDaemons(daemons: readonly Pick<CephDaemon, 'type' | 'i
 
 /** Lists the daemons that Ceph counts as running: monitors in quorum, OSDs that are up, and all listed managers and metadata servers. */
 export function listRunningCephDaemons({ daemons = [], monitors, osdStates = [] }: PresentCephFacts): readonly CephDaemon[] {
-  const upOsds = new Set(osdStates.flatMap(({ id, isUp }) => (isUp ? [String(id)] : [])));
+  const upOsds = new Set(osdStates.filter(({ isUp }) => isUp).map(({ id }) => String(id)));
   return daemons.filter(({ type, id }) => (type === 'mon' ? monitors?.inQuorum.includes(id) === true : type !== 'osd' || upOsds.has(id)));
 }
 

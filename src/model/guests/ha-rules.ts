@@ -24,6 +24,7 @@ export function listUnsupportedHaRules(guest: GuestFacts, cluster: ClusterState)
  * (`create_implicit_positive_resource_affinity_node_affinity_rules` in PVE::HA::Rules), and may do the same with an unsupported rule.
  */
 export function listRulesOfService(sid: string, rules: readonly HaRule[]): readonly HaRule[] {
+  if (rules.length === 0) return rules;
   const together = rules.filter((rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive');
   const group = new Set([sid]);
   // The loop also visits the members that it adds, so rules that overlap form one group.
@@ -49,8 +50,8 @@ export function getHaNodePriorities(guest: GuestFacts, cluster: ClusterState): R
   const rules = ha.rules?.known === true ? ha.rules.value : [];
   const sid = getHaServiceId(guest);
   const rule = listRulesOfService(sid, rules).find(({ kind }) => kind === 'node-affinity');
-  const online = Object.entries(ha.nodes).flatMap(([name, { state }]) => (state === 'online' ? [name] : []));
-  if (rule?.kind !== 'node-affinity') return Object.fromEntries(online.map((name) => [name, 0]));
+  const { online, equalPriorities } = indexOnlineNodes(ha.nodes);
+  if (rule?.kind !== 'node-affinity') return equalPriorities;
   return Object.fromEntries(
     online.flatMap((name): readonly (readonly [string, number])[] => {
       if (isNodeFavouredByRule(name, rule)) return [[name, rule.priorities?.[name] ?? 0]];
@@ -59,12 +60,35 @@ export function getHaNodePriorities(guest: GuestFacts, cluster: ClusterState): R
   );
 }
 
+interface OnlineHaNodes {
+  readonly online: readonly string[];
+  readonly naturallySorted: readonly string[];
+  readonly equalPriorities: Readonly<Record<string, number>>;
+}
+
+/** Caches what is the same for all guests, because a placement search asks for each of them several times. */
+const onlineNodeCache = new WeakMap<ActiveHaFacts['nodes'], OnlineHaNodes>();
+
+function indexOnlineNodes(nodes: ActiveHaFacts['nodes']): OnlineHaNodes {
+  const cached = onlineNodeCache.get(nodes);
+  if (cached !== undefined) return cached;
+  const online = Object.keys(nodes).filter((name) => nodes[name]?.state === 'online');
+  const equalPriorities = Object.fromEntries(online.map((name) => [name, 0]));
+  const index = { online, naturallySorted: [...online].sort(compareNamesNaturally), equalPriorities };
+  onlineNodeCache.set(nodes, index);
+  return index;
+}
+
 /** Lists the other nodes to which the HA manager may move the guest. The manager ignores storages and replicas when it chooses. */
 export function listHaTargetNodes(guest: GuestFacts, cluster: ClusterState): readonly string[] {
+  const ha = getActiveHa(cluster);
+  if (ha === undefined) return [];
   const priorities = getHaNodePriorities(guest, cluster);
-  const allowed = Object.keys(priorities).filter((name) => name !== guest.node && findHaRuleObstacles(guest, name, cluster).length === 0);
+  const allowed = indexOnlineNodes(ha.nodes).naturallySorted.filter(
+    (name) => Object.hasOwn(priorities, name) && name !== guest.node && findHaRuleObstacles(guest, name, cluster).length === 0,
+  );
   const highest = Math.max(...allowed.map((name) => priorities[name] ?? 0));
-  return allowed.filter((name) => priorities[name] === highest).sort(compareNamesNaturally);
+  return allowed.filter((name) => priorities[name] === highest);
 }
 
 /** Lists the nodes to which an HA guest can move before maintenance begins, without being moved back at once or taking others along. */

@@ -107,11 +107,11 @@ interface HostRequirements {
 function getHostRequirements(guest: GuestFacts, cluster: ClusterState, { method }: MigrationCheckOptions): HostRequirements {
   // The CPU model and QEMU version do not matter for a container, because it restarts on the target.
   const isLive = guest.kind === 'qemu' && (method === undefined || isLiveMigration(method, guest));
-  const migration = { source: guest.node, isLive, versions: getVersionRequirements(guest, cluster, isLive) };
-  if (!guest.config.known) return migration;
+  const versions = getVersionRequirements(guest, cluster, isLive);
+  if (!guest.config.known) return { source: guest.node, isLive, versions };
   const { volumes, bridges, processors = 1, boundFrom = 0, cpuType, vncClipboard } = guest.config.value;
   const storages = [...new Set(volumes.flatMap((volume) => volume.storage ?? []))].sort();
-  return { ...migration, storages, bridges, processors, boundFrom, cpuType, vncClipboard };
+  return { source: guest.node, isLive, versions, storages, bridges, processors, boundFrom, cpuType, vncClipboard };
 }
 
 type UnmetRequirements = Readonly<Record<'storages' | 'hardware' | 'platform', readonly string[]>>;

@@ -7,6 +7,7 @@
  * @returns A negative number if `a` is older than `b`, and 0 if they are equal.
  */
 export function compareVersions(a: string, b: string): number {
+  if (a === b) return 0;
   const [epochA, restA] = splitEpoch(a);
   const [epochB, restB] = splitEpoch(b);
   if (epochA !== epochB) return epochA - epochB;

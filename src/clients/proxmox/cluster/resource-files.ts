@@ -5,6 +5,7 @@
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import { combineQueryResults, knownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { Writable } from '../../../model/writable.ts';
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
 import { pvestatdStatusQuery, type PvestatdClusterStatus, type PvestatdStorageStatus } from './status-broadcast.ts';
 import { clusterConfigQuery, type ClusterConfig } from './cluster-config.ts';
@@ -91,15 +92,21 @@ function buildGuestResource(
   if (marks === undefined) return undefined;
   const reported = guests.get(vmid);
   const usedBytes = Math.max(reported?.memoryBytes ?? 0, reported?.hostMemoryBytes ?? 0);
-  return {
+  const pool = pools.get(vmid);
+  const row: Writable<GuestResource> = {
     vmid,
     kind,
     node,
-    ...omitUndefined({ name: reported?.name, maxMemoryBytes: reported?.maxMemoryBytes, pool: pools.get(vmid) }),
     status: reported?.status ?? 'unknown',
-    ...(usedBytes === 0 ? {} : { usedBytes }),
-    ...marks,
+    template: marks.template,
+    tags: marks.tags,
   };
+  if (reported?.name !== undefined) row.name = reported.name;
+  if (reported?.maxMemoryBytes !== undefined) row.maxMemoryBytes = reported.maxMemoryBytes;
+  if (usedBytes !== 0) row.usedBytes = usedBytes;
+  if (pool !== undefined) row.pool = pool;
+  if (marks.lock !== undefined) row.lock = marks.lock;
+  return row;
 }
 
 function listMembers(members: ClusterMemberList): readonly { readonly name: string; readonly online: boolean }[] {

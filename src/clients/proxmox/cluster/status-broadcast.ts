@@ -3,6 +3,7 @@
  * PVE::Service::pvestatd). pmxcfs discards an entry five minutes after receiving it, so no entry is older than that even if the nodes'
  * clocks differ.
  */
+import type { Writable } from '../../../model/writable.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { textQuery, createUnparsableOutputError, type Query, type CommandOutputOrigin } from '../../core/query.ts';
 
@@ -58,9 +59,14 @@ export const pvestatdStatusQuery: Query<PvestatdClusterStatus> = textQuery(
     if (text !== '' && !text.endsWith('\n')) throw createUnparsableOutputError(source, 'the end of the rows', text.slice(-100));
     for (const line of text.split('\n')) {
       if (line === '') continue;
+      const guest = guestRowPattern.exec(line);
+      if (guest !== null) {
+        keepNewer(guests, Number(guest[1]), parseGuestRow(guest, source));
+        continue;
+      }
       const [, prefix = '', id = '', rest = ''] = /^([^/:]+)\/([^:]+):(.*)$/.exec(line) ?? [];
       const kind = rowKindsByPrefix[prefix];
-      if (kind === 'guest' && /^\d+$/.test(id)) keepNewer(guests, Number(id), parseGuestRow(rest, line, source));
+      if (kind === 'guest' && /^\d+$/.test(id)) throw createUnparsableOutputError(source, 'the row of a guest', line);
       else if (kind === 'node') keepNewer(nodes, id, parseNodeRow(rest, line, source));
       else if (kind === 'storage' && /^[^/]+\/[^/]+$/.test(id)) keepNewer(storages, id, parseStorageRow(rest, line, source));
       else throw createUnparsableOutputError(source, 'a row', line);
@@ -91,19 +97,24 @@ function keepNewer<K, V extends Row>(rows: Map<K, V>, key: K, row: V): void {
   if (other === undefined || other.writtenAtS <= row.writtenAtS) rows.set(key, row);
 }
 
-/** The guest's name may contain a colon, so the pattern is anchored on the fields after it. */
-const guestRowPattern = /^[^:]*:(.*?):([a-z][a-z-]*):([01]):(\d{9,}):(.*)$/s;
+/**
+ * Matches a guest's whole row, because most rows are of this kind and all are parsed at every poll. The guest's name may contain a colon, so
+ * the pattern is anchored on the fields after it. The last group is the column that Proxmox VE 9 added.
+ */
+const guestRowPattern =
+  /^(?:pve-vm-9\.0|pve2\.3-vm)\/(\d+):[^:]*:(.*?):([a-z][a-z-]*):([01]):(\d{9,}):[^:]*:[^:]*:([^:]*):([^:]*):[^:]*:[^:]*(?:(?::[^:]*){4}:([^:]*))?/;
 
-function parseGuestRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdGuestStatus {
-  const [, name = '', status, template, writtenAtS, values = ''] = guestRowPattern.exec(rest) ?? [];
-  const [, , maxMemory, memory, , disk, , , , , hostMemory] = values.split(':', 11);
-  if (status === undefined || disk === undefined) throw createUnparsableOutputError(source, 'the row of a guest', line);
-  // `Object.assign` is much faster than spreading, and this runs for every guest at every poll.
-  return Object.assign(
-    { writtenAtS: Number(writtenAtS), status, template: template === '1' },
-    name === '' || name === 'U' ? undefined : { name },
-    parseNumbers({ maxMemoryBytes: maxMemory, memoryBytes: memory, hostMemoryBytes: hostMemory }, line, source),
-  );
+function parseGuestRow(match: RegExpExecArray, source: CommandOutputOrigin): PvestatdGuestStatus {
+  const { input: line, 2: name = '', 3: status = '', 4: template, 5: writtenAtS } = match;
+  const row: Writable<PvestatdGuestStatus> = { writtenAtS: Number(writtenAtS), status, template: template === '1' };
+  if (name !== '' && name !== 'U') row.name = name;
+  const maxMemoryBytes = parseNumber(match[6], 'maxMemoryBytes', line, source);
+  const memoryBytes = parseNumber(match[7], 'memoryBytes', line, source);
+  const hostMemoryBytes = parseNumber(match[8], 'hostMemoryBytes', line, source);
+  if (maxMemoryBytes !== undefined) row.maxMemoryBytes = maxMemoryBytes;
+  if (memoryBytes !== undefined) row.memoryBytes = memoryBytes;
+  if (hostMemoryBytes !== undefined) row.hostMemoryBytes = hostMemoryBytes;
+  return row;
 }
 
 function parseNodeRow(rest: string, line: string, source: CommandOutputOrigin): PvestatdNodeStatus {
@@ -121,7 +132,6 @@ function parseStorageRow(rest: string, line: string, source: CommandOutputOrigin
   return { writtenAtS: Number(writtenAtS), ...parseNumbers({ totalBytes: total, usedBytes: used }, line, source) };
 }
 
-/** Parses the numeric fields of a status row, in which pvestatd writes `U` for an undefined value. */
 function parseNumbers<K extends string>(
   texts: Readonly<Record<K, string | undefined>>,
   line: string,
@@ -129,10 +139,15 @@ function parseNumbers<K extends string>(
 ): { readonly [key in K]?: number } {
   const numbers: { [key in K]?: number } = {};
   for (const key in texts) {
-    const text = texts[key];
-    if (text === undefined || text === 'U' || text === '') continue;
-    if (!/^\d+(?:\.\d+)?(?:e\+\d+)?$/.test(text)) throw createUnparsableOutputError(source, key, line);
-    numbers[key] = Number(text);
+    const value = parseNumber(texts[key], key, line, source);
+    if (value !== undefined) numbers[key] = value;
   }
   return numbers;
+}
+
+/** Parses a numeric field of a status row, in which pvestatd writes `U` for an undefined value. */
+function parseNumber(text: string | undefined, field: string, line: string, source: CommandOutputOrigin): number | undefined {
+  if (text === undefined || text === 'U' || text === '') return undefined;
+  if (!/^\d+(?:\.\d+)?(?:e\+\d+)?$/.test(text)) throw createUnparsableOutputError(source, field, line);
+  return Number(text);
 }

@@ -23,6 +23,8 @@ interface GuestConfigCache {
   readonly startedAtS: number;
   /** Each file was read after its version, so it is at least as new. */
   readonly files: ReadonlyMap<number, VersionedConfigFile>;
+  /** The list from which the versions were taken. A query returns the same object for as long as its output does not change. */
+  readonly guests?: readonly VersionedGuest[];
 }
 
 declare module '../../../engine/per-run-state.ts' {
@@ -68,6 +70,7 @@ export async function readResourceFiles<const Q extends Readonly<Record<string, 
 }
 
 async function readChangedConfigs(guests: readonly VersionedGuest[], cache: GuestConfigCache, context: RunContext): Promise<GuestConfigs> {
+  if (cache.guests === guests && cache.files.size === guests.length) return knownValue(cache.files);
   const local = getLocalShell(context);
   const files = new Map<number, VersionedConfigFile>();
   const changed: VersionedGuest[] = [];
@@ -81,9 +84,9 @@ async function readChangedConfigs(guests: readonly VersionedGuest[], cache: Gues
   if (!read.known) return tryQuery(local, guestConfigsQuery);
   for (const { vmid, version } of changed) {
     const file = read.value.get(vmid);
-    if (file !== undefined) files.set(vmid, { ...file, version });
+    if (file !== undefined) files.set(vmid, { version, ...file });
   }
-  context.perRun.guestConfigs = { startedAtS: cache.startedAtS, files };
+  context.perRun.guestConfigs = { startedAtS: cache.startedAtS, files, guests };
   return knownValue(files);
 }
 

@@ -34,9 +34,10 @@ export interface HaMaintenanceTurn {
  * not.
  */
 export function findOpenHaMaintenanceTurn({ steps, droppedSteps, nodesDone }: RunState): HaMaintenanceTurn | undefined {
-  const turns = [...droppedSteps, ...steps.values()].flatMap((known) => {
+  const begun = [...droppedSteps, ...steps.values()].filter(({ step }) => step.kind === 'maintenance-on');
+  const turns = begun.flatMap((known) => {
     const sinceMs = known.firstAtMs ?? (known.status === 'waiting' ? undefined : known.startedAtMs);
-    return known.step.kind === 'maintenance-on' && sinceMs !== undefined ? [{ node: known.step.node, sinceMs }] : [];
+    return sinceMs === undefined ? [] : [{ node: known.step.node, sinceMs }];
   });
   const last = turns.at(-1);
   return nodesDone.some(({ node, givenUp }) => node === last?.node && givenUp !== true) ? undefined : last;
@@ -44,8 +45,10 @@ export function findOpenHaMaintenanceTurn({ steps, droppedSteps, nodesDone }: Ru
 
 /** Lists the guests that the HA manager moves for this node's maintenance. */
 export function listGuestsOfHaMaintenance(node: string, run: RunState, cluster: ClusterState): readonly GuestFacts[] {
-  const away = listHaServices(cluster).flatMap(({ sid, maintenanceNode }) => (maintenanceNode === node ? [sid] : []));
-  const moved = run.haActions.flatMap((action) => (action.turn === node ? [getHaServiceId(action)] : []));
+  const away = listHaServices(cluster)
+    .filter(({ maintenanceNode }) => maintenanceNode === node)
+    .map(({ sid }) => sid);
+  const moved = run.haActions.filter(({ turn }) => turn === node).map(getHaServiceId);
   const services = new Set([...getHaServicesBeforeMaintenance(node, run), ...away, ...moved]);
   return valueOrDefault(cluster.guests, []).filter((guest) => guest.ha !== undefined && services.has(getHaServiceId(guest)));
 }

@@ -20,6 +20,7 @@ import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../mod
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listServersOfStorage, type HaFacts, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { Writable } from '../../../model/writable.ts';
 import type { Host, Shell } from '../../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { readResourceFiles } from './changed-guests.ts';
@@ -192,39 +193,35 @@ function buildGuestFacts(
       const row = rows.get(vmid);
       const service = services.get(getHaServiceId({ kind, vmid }));
       const config = configs.known ? configs.value.get(vmid) : undefined;
-      return {
+      const guest: Writable<GuestFacts> = {
         vmid,
         kind,
         node,
         name: row?.name ?? '',
-        ...(row?.name !== undefined || config?.name === undefined ? {} : { configuredName: config.name }),
         status: parseGuestStatus(row?.status),
         memoryBytes:
           row?.maxMemoryBytes === undefined
             ? unknownValue('the node has not reported the memory size of this guest')
             : knownValue(row.maxMemoryBytes),
-        ...(row?.usedBytes === undefined ? {} : { usedBytes: row.usedBytes }),
         template: row?.template ?? false,
         tags: row?.tags ?? [],
-        ...(row === undefined ? { unknownGroups: ['tag', 'pool'] } : {}),
         config: !configs.known
           ? configs
           : config === undefined
             ? unknownValue(`the config of guest ${vmid} is missing, or exists on more than one node`)
             : config.config,
-        ...(row?.lock === undefined ? {} : { lock: row.lock }),
-        ...(row?.pool === undefined ? {} : { pool: row.pool }),
-        ...(replicated?.has(vmid) === false
-          ? {}
-          : {
-              replicas: unknownValue(
-                clusterConfig.known ? 'the replication status has not been read from the node yet' : clusterConfig.why,
-              ),
-            }),
-        ...(service === undefined || service.requested === 'ignored'
-          ? {}
-          : { ha: { requested: service.requested, crmState: service.state } }),
       };
+      if (row?.name === undefined && config?.name !== undefined) guest.configuredName = config.name;
+      if (row?.usedBytes !== undefined) guest.usedBytes = row.usedBytes;
+      if (row === undefined) guest.unknownGroups = ['tag', 'pool'];
+      if (row?.lock !== undefined) guest.lock = row.lock;
+      if (row?.pool !== undefined) guest.pool = row.pool;
+      if (replicated?.has(vmid) !== false)
+        guest.replicas = unknownValue(
+          clusterConfig.known ? 'the replication status has not been read from the node yet' : clusterConfig.why,
+        );
+      if (service !== undefined && service.requested !== 'ignored') guest.ha = { requested: service.requested, crmState: service.state };
+      return guest;
     }),
   );
 }

@@ -51,8 +51,10 @@ export async function readClusterRoutes(
   );
   const isSettled = ({ purpose, from, to, hop }: NetworkRoute): boolean =>
     !isOnline(from) || (purpose !== 'qdevice' && (hop.kind === 'direct' || !isOnline(to)));
-  const kept = previous.filter((route) => isSettled(route) && wanted.some((one) => isSameRoute(one, route)));
-  const unread = wanted.filter((one) => isOnline(one.from) && !kept.some((route) => isSameRoute(one, route)));
+  const wantedKeys = new Set(wanted.map(getRouteKey));
+  const kept = previous.filter((route) => isSettled(route) && wantedKeys.has(getRouteKey(route)));
+  const keptKeys = new Set(kept.map(getRouteKey));
+  const unread = wanted.filter((one) => isOnline(one.from) && !keptKeys.has(getRouteKey(one)));
   const readNode = (node: HostShell) =>
     readRoutes(
       node,
@@ -67,8 +69,8 @@ async function resolveAddress(host: string, local: HostShell): Promise<string> {
   return valueOrDefault(await tryQuery(local, resolveHostnameQuery(host)), [])[0] ?? host;
 }
 
-function isSameRoute(a: Omit<NetworkRoute, 'hop'>, b: Omit<NetworkRoute, 'hop'>): boolean {
-  return a.from === b.from && a.purpose === b.purpose && a.to === b.to && a.address === b.address;
+function getRouteKey({ from, purpose, to, address }: Omit<NetworkRoute, 'hop'>): string {
+  return `${from}\n${purpose}\n${to}\n${address}`;
 }
 
 /** Reads a node's routes and its neighbour table in one round trip. IPv6 neighbours take another. */
@@ -114,9 +116,10 @@ export function buildRouteFacts(
   guestsByMac: ReadonlyMap<string, number>,
   previous: readonly NetworkRoute[] = [],
 ): Pick<ClusterState, 'routes' | 'voteLossDelayMs'> {
+  const earlierHops = new Map([...previous].reverse().map((route) => [getRouteKey(route), route.hop]));
   const read = [...observed, ...storageRoutes].map((route): NetworkRoute => {
     const { nextHop: _, ...rest } = route;
-    return { ...rest, hop: identifyFirstHop(route, guestsByMac, previous.find((earlier) => isSameRoute(earlier, route))?.hop) };
+    return { ...rest, hop: identifyFirstHop(route, guestsByMac, earlierHops.get(getRouteKey(route))) };
   });
   const routes = [...kept, ...read];
   return {

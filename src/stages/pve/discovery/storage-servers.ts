@@ -30,10 +30,10 @@ export async function locateStorageServers(
 ): Promise<LocatedStorage> {
   const { guests, pathMounts = [] } = cluster;
   const mounts = pathMounts.length === 0 ? {} : { pathMounts };
-  // A guest may move, so the shares that it would use on another node count too.
-  const placements = valueOrDefault(guests, []).flatMap((guest) => nodes.map(({ host }) => ({ ...guest, node: host.name })));
   const all = listStorageServers(cluster);
-  const used = new Set(all.length === 0 ? [] : placements.flatMap((guest) => listStoragesUsedByGuest(guest, cluster)));
+  // A guest may move, so the shares that it would use on another node count too.
+  const listUsed = (guest: GuestFacts) => nodes.flatMap(({ host }) => listStoragesUsedByGuest({ ...guest, node: host.name }, cluster));
+  const used = new Set(all.length === 0 ? [] : valueOrDefault(guests, []).flatMap(listUsed));
   const servers = [...new Set(all.flatMap(({ storage, server }) => (used.has(storage) ? [server] : [])))];
   if (servers.length === 0) return { ...mounts, storageRoutes: [] };
   const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));

@@ -81,6 +81,19 @@ export function getOfflineMovePhase(state: GuestState): 'move' | 'start' | undef
   return state.state === 'mid-move' ? state.phase : undefined;
 }
 
+/** Lists the guests whose operations leave an offline move unfinished. It reads the operations once, however many guests there are. */
+export function listVmidsWithUnfinishedMove({ guests }: Pick<RunState, 'guests'>): ReadonlySet<number> {
+  const movesByVmid = new Map<number, GuestMove[]>();
+  for (const move of guests) {
+    const moves = movesByVmid.get(move.vmid);
+    if (moves === undefined) movesByVmid.set(move.vmid, [move]);
+    else moves.push(move);
+  }
+  const vmids = new Set<number>();
+  for (const [vmid, moves] of movesByVmid) if (findOfflineMovePhase(moves) !== undefined) vmids.add(vmid);
+  return vmids;
+}
+
 /** Returns whether the run has taken the guest down or is doing so, in which case it starts the guest again before it pauses. */
 export function isTakenDownByRun(change: TemporaryGuestChange, journal: GuestJournal): boolean {
   const { kind, vmid } = change;

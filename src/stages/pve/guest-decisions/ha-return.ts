@@ -55,8 +55,9 @@ export function recordStrandedHaGuests(
   if (!config.return_guests || decided.has('stranded')) return [];
   const { guests, cluster } = observed.cluster();
   const services = getHaServicesBeforeMaintenance(node, run);
-  const records = guests.flatMap((guest) => {
-    if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestChange(run, guest.vmid) !== undefined) return [];
+  const away = guests.filter((guest) => guest.node !== node && services.has(getHaServiceId(guest)));
+  const records = away.flatMap((guest) => {
+    if (findGuestChange(run, guest.vmid) !== undefined) return [];
     // The reported status of a guest on an offline node may be minutes old.
     if (isOnNewerRelease(guest.node, node, cluster) || !mayGuestBeRunning(guest) || !getNodeOrThrow(cluster, guest.node).online) return [];
     if (describeStayOnNewerVersion(guest, predictNodeAfterOwnTurn(node, cluster, config), cluster) !== undefined) return [];

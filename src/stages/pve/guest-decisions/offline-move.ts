@@ -11,7 +11,7 @@ import { findReleaseObstacles } from '../../../model/guests/release-obstacles.ts
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { identifyGuest, recordChange, rememberGuest, startOperation, type GuestAction, type GuestDecision } from './actions.ts';
 import { chooseDrainTarget } from './drain-target.ts';
-import { deriveGuestState, findGuestChange, getOfflineMovePhase } from './guest-state.ts';
+import { deriveGuestState, findGuestChange, getOfflineMovePhase, listVmidsWithUnfinishedMove } from './guest-state.ts';
 import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
 import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
 
@@ -55,9 +55,10 @@ export function findDuePhase(guest: GuestFacts, situation: Situation): GuestMidM
 }
 
 export function listGuestsDownMidMove(situation: Situation): readonly GuestMidMove[] {
-  const moved = new Set(situation.run.guests.map(({ vmid }) => vmid));
-  return situation.observed.cluster().guests.flatMap((guest) => {
-    const phase = moved.has(guest.vmid) ? findDuePhase(guest, situation) : undefined;
+  const unfinished = listVmidsWithUnfinishedMove(situation.run);
+  const candidates = situation.observed.cluster().guests.filter(({ vmid }) => unfinished.has(vmid));
+  return candidates.flatMap((guest) => {
+    const phase = findDuePhase(guest, situation);
     return phase === undefined ? [] : [{ guest, phase }];
   });
 }

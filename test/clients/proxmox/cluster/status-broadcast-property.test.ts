@@ -19,17 +19,26 @@ function aRow(vmid: number, chance: RandomStream): Written {
   const isNine = chance.chance(0.5);
   const [name, status, template] = [chance.pick(names), chance.pick(['running', 'stopped', 'io-error']), chance.int(2)];
   const [memory, takes, time] = [chance.int(1e12), status === 'stopped' ? 'U' : chance.int(1e12), 1_797_607_000 + chance.int(999)];
-  const figures = `1:0.0${chance.int(99)}:${memory}:${takes}:5:0:U:U:U:U${isNine ? `:${takes}:0:0:0:0:0:0` : ''}`;
+  const onHost = memory + 1;
+  const figures = `1:0.0${chance.int(99)}:${memory}:${takes}:5:0:U:U:U:U${isNine ? `:${onHost}:0:0:0:0:0:0` : ''}`;
   return {
     line: `${isNine ? 'pve-vm-9.0' : 'pve2.3-vm'}/${vmid}:${chance.int(1e6)}:${name}:${status}:${template}:${time}:${figures}\n`,
     vmid,
-    seen: [name === 'U' ? undefined : name, status, template === 1, time, memory, takes === 'U' ? undefined : takes],
+    seen: [
+      name === 'U' ? undefined : name,
+      status,
+      template === 1,
+      time,
+      memory,
+      takes === 'U' ? undefined : takes,
+      isNine ? onHost : undefined,
+    ],
   };
 }
 
 function seenOf({ guests }: PvestatdClusterStatus, vmid: number): readonly unknown[] | undefined {
   const row = guests.get(vmid);
-  return row && [row.name, row.status, row.template, row.writtenAtS, row.maxMemoryBytes, row.memoryBytes];
+  return row && [row.name, row.status, row.template, row.writtenAtS, row.maxMemoryBytes, row.memoryBytes, row.hostMemoryBytes];
 }
 
 test('reads the row of a guest unchanged for any name and resource usage', () => {
