@@ -102,6 +102,7 @@ export const warnings = list(
     stays: [optional(text), 'Why the guest was not moved.', { as: 'notMovedReason' }],
     precondition: [optional(text), 'What to do before starting the guest.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
+    isWait: [flag, 'True if the warning says what the run is waiting for.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],
   }),
 );

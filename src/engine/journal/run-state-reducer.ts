@@ -132,6 +132,7 @@ function reduceEvent(
         ...resumed,
         phase: 'running',
         resumes: state.resumes + 1,
+        warnings: listLastingWarnings(state),
         resumedAtMs: at,
         pauses: closeOpenPauses(state, at),
         ...(accepted?.code === 'window.closed' ? { waitedForWindow: true } : {}),
@@ -286,6 +287,7 @@ function reduceEvent(
       const isStepHeld = step?.status === 'in-flight' && step.held === 'until-acting';
       return {
         phase: 'paused',
+        warnings: listLastingWarnings(state),
         pauses: state.phase === 'paused' ? pauses : [...pauses, { startedAtMs: at }],
         paused: { ...reason, atMs: at, ...(isStepHeld ? { isStepHeld } : {}) },
         pauseCodes: [...new Set([...(state.pauseCodes ?? []), event.code])],
@@ -302,6 +304,7 @@ function reduceEvent(
     case 'run.abandoned':
       return {
         phase: 'abandoned',
+        warnings: listLastingWarnings(state),
         pauses: closeOpenPauses(state, findEndOfCancelledPauseMs(paused?.atMs ?? at, listStepStartsMs(state), at)),
         ...omitUndefined({
           refused: event.refused,
@@ -328,6 +331,10 @@ function removeUnfinishedSteps({ steps, droppedSteps }: MutableCollections, mach
   for (const { step } of unfinished) steps.delete(step.id);
   droppedSteps.push(...unfinished.filter(({ status }) => status === 'in-flight'));
   return unfinished;
+}
+
+function listLastingWarnings({ warnings }: RunState): RunState['warnings'] {
+  return warnings.filter(({ isWait }) => isWait !== true);
 }
 
 function listStepStartsMs({ steps }: RunState): readonly number[] {

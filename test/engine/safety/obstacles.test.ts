@@ -32,8 +32,8 @@ test('warns about each obstacle with its own limit, and withdraws the warnings',
   const { harness, waiting } = await startWaiting((atS) => (atS < 30 ? alert : atS < 60 ? dependency : undefined));
   await harness.drive(waiting);
   assert.deepEqual(harness.events.slice(0, 2), [
-    { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the alert', advice: 'fix the alert' },
-    { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the dependency', advice: 'fix the dependency' },
+    { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the alert', advice: 'fix the alert', isWait: true },
+    { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the dependency', advice: 'fix the dependency', isWait: true },
   ]);
   assert.deepEqual(harness.context.state().warnings, []);
 });

@@ -151,7 +151,7 @@ test('warns once when the wait has become long, and withdraws the warning when i
   const waiter = new Waiter();
   await waiter.wait({ notice: { subject: 'pve2', afterMs: 20_000, cleared: 'it boils' } }, boilsAt(60_000));
   assert.deepEqual(waiter.journal, [
-    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the kettle', advice: '' }],
+    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 1 min for the kettle', advice: '', isWait: true }],
     [60_000, { type: 'warned', subject: 'pve2', headline: 'it boils', advice: '', takesBack: 'waiting up to 1 min for the kettle' }],
   ]);
 });
@@ -168,7 +168,7 @@ test('warns again when the reason changes, with its advice and its limit', async
   const second = { ...pending, waitingFor: 'the oven', noticeKey: 'oven', advice: 'close it', limitMs: 120_000 };
   await waiter.wait({ notice: { subject: 'pve2', afterMs: 0 } }, (waitedMs) => (waitedMs === 20_000 ? second : pending));
   assert.deepEqual(waiter.journal.slice(1), [
-    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the oven', advice: 'close it' }],
+    [20_000, { type: 'warned', subject: 'pve2', headline: 'waiting up to 2 min for the oven', advice: 'close it', isWait: true }],
   ]);
 });
 

@@ -94,7 +94,7 @@ export function waitForChecksToPass(
       },
     };
   });
-  const notice = { subject, afterMs: waitWarningDelayMs };
+  const notice = { subject, afterMs: waitWarningDelayMs, cleared: 'the problem has cleared, and the run continues' };
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: minPollIntervalMs, notice, poll }, context);
 }
 
