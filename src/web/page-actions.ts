@@ -30,6 +30,11 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('approval-needed') }),
   /** Checks every machine for updates and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
+  /** Plans a run for one machine. The answer has the digest with which `start` starts it. */
+  z.strictObject({
+    wish: z.literal('plan-machine'),
+    target: z.string().regex(/^(?:[1-9]\d{0,8}|node:[A-Za-z0-9][A-Za-z0-9-]{0,62}|machine:.{1,200})$/),
+  }),
   z.strictObject({ wish: z.literal('pause'), run }),
   z.strictObject({ wish: z.literal('resume'), run, pausedAtMs, ignoreWindows }),
   z.strictObject({ wish: z.literal('cancel'), run }),
@@ -95,7 +100,7 @@ const resourcesSchema = z.strictObject({
 
 const resultSchema = z.union([
   z.strictObject({ resources: resourcesSchema }),
-  z.strictObject({ said: z.string() }),
+  z.strictObject({ said: z.string(), plan: plan.optional() }),
   z.strictObject({ refused: z.string(), evidence: z.string().optional(), advice: z.string() }),
   z.strictObject({ facts: factsSchema }),
   z.strictObject({ isApprovalNeeded: z.boolean() }),

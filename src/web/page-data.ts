@@ -31,6 +31,9 @@ export interface DisplayedRun {
 
 export type DisplayedPlan = SavedPlan & { readonly digest: string };
 
+/** A plan that can be started or approved, which is the latest one or one for a single machine. */
+export type OfferedPlan = Omit<DisplayedPlan, 'counter'>;
+
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
   readonly run?: DisplayedRun;
@@ -184,9 +187,13 @@ export interface NodeFailureSimulationStatus {
   readonly result?: WebUiActionResult;
 }
 
-/** The latest request to check for updates or to start a run. Both inspect the whole cluster, which can take minutes. */
+/** The latest request to check for updates, to plan a run for one machine or to start a run. Each inspects the whole cluster, which can take minutes. */
 export interface BackgroundRequest {
-  readonly action: 'check' | 'start';
+  readonly action: 'check' | 'plan' | 'start';
+  /** The machine for which a plan was requested. */
+  readonly target?: string;
+  /** The digest of that plan, once it is made. */
+  readonly plan?: string;
   readonly sinceMs: number;
   readonly by: string;
   /**

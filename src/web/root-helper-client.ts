@@ -13,6 +13,12 @@ const factsTtlMs = 5 * 60_000;
  */
 const quickAnswerTimeoutMs = 3000;
 
+const backgroundTexts: Readonly<Record<BackgroundRequest['action'], { readonly busy: string; readonly notice: string }>> = {
+  check: { busy: 'a check for updates is already running', notice: 'Checking for updates. This can take a few minutes' },
+  plan: { busy: 'a plan is already being made', notice: "Making the plan. It will appear on the machine's page" },
+  start: { busy: 'a run is already being started', notice: 'Starting the run' },
+};
+
 export interface RootHelperClient {
   /** Returns the cached data that only root can read, if there is any, and refreshes it in the background if it is too old. */
   getFacts(ticket: string, from: string, maxAgeMs?: number): WebUiRootOnlyData | undefined;
@@ -61,18 +67,22 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     { name, permissions }: WebAccount,
   ): Promise<WebUiActionResult> => {
     if (background !== undefined && background.answeredAtMs === undefined) {
-      const what = background.action === 'check' ? 'a check for updates is already running' : 'a run is already being started';
-      return { refused: `${what} (requested by ${background.by})`, advice: 'wait for it to finish' };
+      return { refused: `${backgroundTexts[background.action].busy} (requested by ${background.by})`, advice: 'wait for it to finish' };
     }
-    const current = { action, sinceMs: clock.now(), by: name, isRedacted: getClusterVisibility(permissions) !== 'full' };
+    const target = 'target' in request.wish ? { target: request.wish.target } : {};
+    const current = { action, ...target, sinceMs: clock.now(), by: name, isRedacted: getClusterVisibility(permissions) !== 'full' };
     background = current;
     const pending = sendAction(request).then((result) => {
-      background = { ...current, answeredAtMs: clock.now(), ...('refused' in result ? { refusal: result } : {}) };
+      background = {
+        ...current,
+        answeredAtMs: clock.now(),
+        ...('refused' in result ? { refusal: result } : {}),
+        ...('said' in result ? omitUndefined({ plan: result.plan }) : {}),
+      };
       expireFacts();
       return result;
     });
-    const notice = action === 'check' ? 'Checking for updates. This can take a few minutes' : 'Starting the run';
-    return (await waitBriefly(pending)) ?? { said: notice };
+    return (await waitBriefly(pending)) ?? { said: backgroundTexts[action].notice };
   };
 
   const rehearse = (request: WebUiActionRequest, node: string): WebUiActionResult => {
@@ -105,6 +115,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     perform: async (request, account) => {
       const { wish: action } = request;
       if (action.wish === 'look') return performInBackground('check', request, account);
+      if (action.wish === 'plan-machine') return performInBackground('plan', request, account);
       if (action.wish === 'start') return performInBackground('start', request, account);
       if (action.wish === 'what-if') return rehearse(request, action.node);
       const result = await sendAction(request);

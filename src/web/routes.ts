@@ -10,6 +10,7 @@ import { markup, emptyHtml, type SafeHtml } from '../report/html/markup.ts';
 import { renderHtmlReport } from '../report/html/html-report.ts';
 import { cssColourVariables } from '../report/html/stylesheet.ts';
 import { formatRunHeadline } from '../report/status/results.ts';
+import { listResponsiblePeople } from '../report/run-report/audit-lines.ts';
 import { buildRunReport } from '../report/run-report/run-report.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
 import { findPlanByDigest, readNewestFullPlan } from '../engine/planning/saved-plans.ts';
@@ -18,7 +19,7 @@ import { createCachingLoginVerifier } from './auth/login-cache.ts';
 import { verifyLogin, type WebAccount } from './auth/login.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, hasLostAuditPrivileges } from './auth/permissions.ts';
 import { createCachingResourceLoader } from './auth/resource-cache.ts';
-import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from './auth/scope.ts';
+import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope, type PermissionScope } from './auth/scope.ts';
 import { extractPveTicketFromCookies } from './auth/ticket.ts';
 import { restrictInventory } from './auth/visible-inventory.ts';
 import { bundleWebAssets } from './bundle-assets.mjs';
@@ -32,6 +33,7 @@ import {
   listDisplayedRuns,
   readStateFingerprint,
   readWebUiStoredData,
+  type OfferedPlan,
   type StateFingerprint,
   type WebUiStoredData,
   type WebUiViewData,
@@ -46,6 +48,7 @@ import { getInventoryTableVersion, renderInventoryTable } from './views/inventor
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
 import { renderMachineDetails } from './views/machine-details.ts';
 import { getMachineDetailsPath } from './views/machine-link.ts';
+import { findTargetPlanDigest, getMachineTarget, renderMachineRun } from './views/machine-run.ts';
 import { getPackageDetailsPath, renderPackageDetails, renderPackagesView } from './views/packages.ts';
 import {
   describeRunPhase,
@@ -82,6 +85,8 @@ interface Views {
   /** Renders the table of packages or one package. It returns `undefined` if the path names no pending package. */
   readonly packages: (request: WebUiRequest, data: WebUiViewData, inventory: DisplayedInventory) => SafeHtml | undefined;
   readonly headline: (state: RunState) => string;
+  /** Says who approved and started a run. A reason is free text, which may name any machine. */
+  readonly people: (state: RunState) => readonly string[];
   readonly report: (run: string, data: WebUiViewData, viewer: WebUiUser) => Promise<WebUiResponse | undefined>;
 }
 
@@ -136,7 +141,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       return buildPage(200, 'Overview', viewer, renderHomePageContent(views.home(data, viewer, inventory), table), path);
     }
     if (path === '/plan') return buildPage(200, 'Plan', viewer, await views.plan(data, viewer), path);
-    if (path === '/runs') return buildPage(200, 'Runs', viewer, renderRunList(data.stored, views.headline), path);
+    if (path === '/runs') return buildPage(200, 'Runs', viewer, renderRunList(data.stored, views), path);
     if (path === '/packages' || path.startsWith('/packages/')) {
       const content = views.packages(request, data, inventory);
       if (content !== undefined) return buildPage(200, 'Packages', viewer, content, '/packages');
@@ -144,8 +149,16 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (path.startsWith('/machines/') && inventory.known) {
       const { rows, isRestricted, areRunsSuspended } = inventory.value;
       const machine = rows.find(({ row }) => getMachineDetailsPath(row) === path);
-      if (machine !== undefined)
-        return buildPage(200, machine.row.title, viewer, renderMachineDetails(machine, isRestricted, data.nowMs, areRunsSuspended));
+      if (machine !== undefined) {
+        const planned = await readTargetPlan(findTargetPlanDigest(getMachineTarget(machine.row), data));
+        const actions = renderMachineRun(machine.row, planned, data, viewer);
+        return buildPage(
+          200,
+          machine.row.title,
+          viewer,
+          renderMachineDetails(machine, isRestricted, data.nowMs, areRunsSuspended, actions),
+        );
+      }
     }
     const [, run] = /^\/runs\/(\d{8}-\d{4}-[0-9a-f]{1,8})$/.exec(path) ?? [];
     const report = run === undefined ? undefined : await views.report(run, data, viewer);
@@ -186,6 +199,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
           },
           packages: () => restrictedPackagesView,
           headline: describeRunPhase,
+          people: () => [],
           report: servePartialReport,
         },
       };
@@ -203,6 +217,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         plan: renderLatestPlan,
         packages: renderPackages,
         headline: formatRunHeadline,
+        people: listResponsiblePeople,
         report: serveFullReport,
       },
     };
@@ -274,6 +289,19 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     return renderPlanView(data, viewer, isSinceLastRun ? previous.plan : undefined);
   }
 
+  /** Returns the saved plan if it has targets. The root helper has refused to make it if a check blocked it, so it has no findings. */
+  async function readTargetPlan(digest: string | undefined): Promise<OfferedPlan | undefined> {
+    const plan = digest === undefined ? undefined : await findPlanByDigest(store, digest);
+    return digest === undefined || plan?.targets === undefined ? undefined : { plan, digest, findings: [] };
+  }
+
+  /** Returns `undefined` unless the action comes from a machine's page, which does not show the latest plan. */
+  async function findScopeOfOneMachine(action: WebUiAction): Promise<PermissionScope | undefined> {
+    if (action.wish === 'plan-machine') return getTargetPermissionScope(action.target);
+    const planned = action.wish === 'start' ? await readTargetPlan(action.plan) : undefined;
+    return planned && getPlanPermissionScope(planned.plan);
+  }
+
   async function handleAction({ headers, body, from }: WebUiRequest, viewer: WebUiUser, ticket: string): Promise<WebUiResponse> {
     const { token = '', ...fields } = Object.fromEntries(new URLSearchParams(body));
     const passesCsrfCheck = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
@@ -283,7 +311,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         refused: 'the request did not come from a form on this page',
         advice: 'go back, reload the page and try again',
       });
-    const missing = viewer.findMissing(action.wish);
+    const scope = await findScopeOfOneMachine(action);
+    const missing = scope === undefined ? viewer.findMissing(action.wish) : findMissingPrivileges(viewer.permissions, action.wish, scope);
     if (missing.length > 0) {
       const evidence = `missing privileges: ${formatMissingPrivileges(missing)}`;
       return buildActionResponse(viewer, 403, {
@@ -416,13 +445,14 @@ function parseHostHeader(header = ''): string {
 }
 
 /** Renders the list of runs, newest first, with links to their reports. */
-function renderRunList(stored: WebUiStoredData, headline: Views['headline']): SafeHtml {
+function renderRunList(stored: WebUiStoredData, { headline, people }: Views): SafeHtml {
   const states = [...listDisplayedRuns(stored)].reverse();
   if (states.length === 0) return markup`<h1>There has been no run yet</h1>`;
   return markup`<h1>Runs</h1>
     <ol class="runs">
       ${states.map(
-        (state) => markup`<li><time>${formatDateTime(state.beganAtMs)}</time><a href="/runs/${state.run}">${headline(state)}</a></li>`,
+        (state) =>
+          markup`<li><time>${formatDateTime(state.beganAtMs)}</time><a href="/runs/${state.run}">${headline(state)}</a>${people(state).map((text) => markup`<small class="soft">${text}</small>`)}</li>`,
       )}
     </ol>
     <p class="soft">For older runs, use <code>proxroll history</code></p>`;

@@ -215,7 +215,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       assert.match(text, /A run cannot start: 1 check failed One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guest downtime None/);
       assert.match(
         text,
-        /Approve for Sun 04:00 Check for updates Nodes, one at a time pve2 about 7 min 2 packages, 2 of them security Moves 3 guests/,
+        /Approve for Sun 04:00.* Approve this plan for Sun 04:00\? .* Approve the plan Check for updates Nodes, one at a time pve2 about 7 min 2 packages, 2 of them security Moves 3 guests/,
       );
       assert.doesNotMatch(text, /Start now/);
       assert.equal((await press({ wish: 'approve', plan: digest })).status, 200);

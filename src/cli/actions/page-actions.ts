@@ -1,6 +1,7 @@
 /** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { sanitizeRunReason } from '../../model/run/audit.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../model/cluster/hold.ts';
@@ -45,6 +46,8 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return { isApprovalNeeded: await isApprovalNeeded(session) };
     case 'look':
       return checkForUpdates(await session.connect());
+    case 'plan-machine':
+      return planMachine(session, action.target);
     case 'pause':
       return pause(session, action.run);
     case 'cancel':
@@ -123,6 +126,18 @@ async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
   return actions.plan({ nodes: [], ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}) });
 }
 
+/** A plan for one machine is saved without its findings, so a blocker is returned as a refusal. */
+async function planMachine(session: CliSession, target: string): Promise<WebUiActionResult> {
+  session.setRunScope({}, [target]);
+  const actions = await session.connect();
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
+  const { findings, plan } = await buildFreshPlan(actions);
+  const blocker = findings.find(isBlockingFinding);
+  if (blocker !== undefined) throw toStartRefusal(blocker);
+  return { said: 'The plan is ready', plan: computePlanDigest(plan) };
+}
+
 async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
@@ -164,6 +179,8 @@ async function start(
   session: CliSession,
   { plan: digest, ignoreWindows, reason }: Extract<WebUiAction, { wish: 'start' }>,
 ): Promise<WebUiActionResult> {
+  // The user's privileges were checked for the saved plan, so the targets come from there too.
+  session.setRunScope({}, (await (await session.connectForControl()).readSavedPlan(digest))?.targets?.requested);
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
   if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);

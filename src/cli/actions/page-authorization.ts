@@ -3,7 +3,7 @@
  */
 import type { WebAccount } from '../../web/auth/login.ts';
 import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility } from '../../web/auth/permissions.ts';
-import { getPlanPermissionScope, getRunPermissionScope, type PermissionScope } from '../../web/auth/scope.ts';
+import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope, type PermissionScope } from '../../web/auth/scope.ts';
 import type { WebUiAction, WebUiActionResult, WebUiActionRequest } from '../../web/page-actions.ts';
 import type { WebUiProcessDependencies } from '../interfaces.ts';
 import { explainError } from '../error-messages.ts';
@@ -50,6 +50,7 @@ export async function performWebUiActionIfAuthorized(
 
 async function loadScope(session: CliSession, wish: WebUiAction): Promise<PermissionScope> {
   if ('plan' in wish) return getPlanPermissionScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
+  if ('target' in wish) return getTargetPermissionScope(wish.target);
   if (!('run' in wish)) return 'cluster';
   const state = await findNewestUnfinishedRun(await session.connectForControl());
   return getRunPermissionScope(state?.run === wish.run ? state : undefined);

@@ -127,6 +127,7 @@ const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   hold: manage,
   unhold: manage,
   withdraw: manage,
+  'plan-machine': execute,
   start: execute,
   approve: execute,
   resume: execute,

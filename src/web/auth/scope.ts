@@ -39,6 +39,12 @@ export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope 
   };
 }
 
+/** Returns the scope of planning a run for one machine. Starting that run needs the scope of its plan, which may be wider. */
+export function getTargetPermissionScope(target: string): PermissionScope {
+  if (/^\d+$/.test(target)) return { nodes: [], guests: [Number(target)], patchedGuests: [] };
+  return target.startsWith('node:') ? { nodes: [target.slice('node:'.length)], guests: [], patchedGuests: [] } : 'cluster';
+}
+
 /** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
 export function getRunPermissionScope(
   state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'temporaryChanges' | 'guests'> | undefined,

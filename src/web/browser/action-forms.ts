@@ -25,6 +25,10 @@ async function submit(form: HTMLFormElement): Promise<void> {
     const hasLiveSections = document.querySelector('[data-live]') !== null;
     // Only the overview can show the run that is starting.
     if (response.ok && form.id === 'do-start' && !hasLiveSections) return location.assign('/');
+    // A side panel is not updated, so the plan is awaited on the machine's own page.
+    const machinePage = form.closest<HTMLElement>('dialog [data-page]')?.dataset['page'];
+    if (machinePage !== undefined && response.ok && form.id !== 'do-start') return location.assign(machinePage);
+    form.closest('dialog')?.close();
     const sentences = [...answer.querySelectorAll('h1, h1 + p')].map(({ textContent }) => textContent.trim()).filter(Boolean);
     showToast(sentences.join('. '), response.ok ? 'success' : 'error');
     form.closest('.confirm')?.removeAttribute('open');

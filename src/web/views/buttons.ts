@@ -1,4 +1,5 @@
 /** Renders the actions of the web UI as HTML forms, so that they also work without JavaScript. */
+import { maxRunReasonLength } from '../../model/run/audit.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatMissingPrivileges, type MissingPrivileges } from '../auth/permissions.ts';
@@ -68,7 +69,13 @@ function renderButton({ action, label, fields = {}, isPrimary, confirmation }: B
   // open confirmation.
   return markup`<details class="confirm" id="${['confirm', action, ...Object.values(fields)].join('-')}"><summary class="${style}"><span>${label}&hellip;</span><span>Go back</span></summary>
     <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}
-    ${renderActionForm(viewer, action, confirmation.label, hidden, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
+    ${renderActionForm(viewer, action, confirmation.label, markup`${hidden}${renderReasonField(fields['plan'])}`, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
+}
+
+/** Every action that names a plan starts or approves it, and records a reason. */
+function renderReasonField(digest: string | undefined): SafeHtml {
+  if (digest === undefined) return emptyHtml;
+  return markup`<label class="reason">Reason, recorded with plan <code>${digest}</code><input type="text" name="reason" maxlength="${maxRunReasonLength}" placeholder="Optional, such as a ticket number" autocomplete="off" /></label>`;
 }
 
 /**

@@ -13,7 +13,13 @@ import { renderCves, renderLeftOutReason, renderPackageTable, renderUpdateClass,
 import { formatDrainNote } from '../../report/updates/overview.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/cluster/kernel-pin.ts';
 
-export function renderMachineDetails(assessed: AssessedRow, isRestricted: boolean, nowMs: number, areRunsSuspended = false): SafeHtml {
+export function renderMachineDetails(
+  assessed: AssessedRow,
+  isRestricted: boolean,
+  nowMs: number,
+  areRunsSuspended = false,
+  actions = emptyHtml,
+): SafeHtml {
   const { row, status, whyUnknown } = assessed;
   const facts = listFacts(assessed, isRestricted, nowMs, areRunsSuspended).map(
     ([name, text]) => markup`<dt>${name}</dt><dd>${capitalizeSentence(text)}</dd>`,
@@ -22,7 +28,7 @@ export function renderMachineDetails(assessed: AssessedRow, isRestricted: boolea
     ${renderHeading({ tone: tonesByStatus[status], status: updateStatusLabels[status], context: describeMachineKind(row), title: row.name || row.title })}
     ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled ? 'warn' : 'neutral', 'No current data', whyUnknown)}
     ${renderWorsening(row, isRestricted)}
-    <dl class="facts card">${facts}</dl>
+    <dl class="facts card">${facts}</dl>${actions}
     ${
       isRestricted
         ? markup`<p class="soft">Package names, CVEs and reasons require Sys.Audit on every node and VM.Audit on every guest.</p>`

@@ -22,10 +22,10 @@ import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/pe
 import { findGuestOfMachinePlan } from '../auth/scope.ts';
 import { buildClusterMap, type MappedGuest } from '../cluster-map.ts';
 import { findUnfinishedDisplayedRun, type DisplayedPlan, type WebUiViewData } from '../page-data.ts';
-import { renderButtons, createCancelButton, type Button, type WebUiUser } from './buttons.ts';
+import { renderButtons, createCancelButton, type WebUiUser } from './buttons.ts';
 import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
 import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory-summary.ts';
-import { createStartButton } from './plan-buttons.ts';
+import { createApproveButton, createStartButton } from './plan-buttons.ts';
 import { isRunActive } from './run.ts';
 import { renderStartNotices } from './start-notices.ts';
 import { findDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
@@ -120,7 +120,7 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUi
 
 function renderPlanButtons(planned: DisplayedPlan, data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
   if (isEmptyPlan(planned.plan)) return emptyHtml;
-  const approve: Button = { action: 'approve', label: 'Approve for the timer', fields: { plan: planned.digest } };
+  const approve = createApproveButton(planned.digest, 'the timer');
   return markup`${planned.findings.some(isBlockingFinding) ? markup`<p>A run cannot start now.</p>` : emptyHtml}
     ${renderButtons(viewer, createStartButton(planned, data), mayNeedApproval ? approve : undefined)}`;
 }

@@ -6,7 +6,7 @@ import { formatList } from '../../model/text/format.ts';
 import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { formatWeekdayTime } from '../../report/terminal/time-format.ts';
-import { listDisplayedRuns, type DisplayedPlan, type WebUiStoredData, type WebUiViewData } from '../page-data.ts';
+import { listDisplayedRuns, type OfferedPlan, type WebUiStoredData, type WebUiViewData } from '../page-data.ts';
 import type { Button } from './buttons.ts';
 import { isRunStarting } from './start-notices.ts';
 
@@ -19,10 +19,10 @@ export function isPlanOutdated(plan: Plan, nowMs: number): boolean {
 
 /** Describes the latest plan. An empty plan does not mean that nothing is pending, because machines may have been skipped. */
 export function describeLatestPlan(
-  { plan }: DisplayedPlan,
+  { plan, digest }: OfferedPlan,
   stored: WebUiStoredData,
 ): { readonly summary: string; readonly downtime: string } {
-  return stored.cache('plan', '', () => ({
+  return stored.cache('plan', digest, () => ({
     summary: isEmptyPlan(plan) ? 'a run would install nothing' : formatPlanSummary(plan, listDisplayedRuns(stored)),
     downtime: formatExpectedDowntime(plan, listDisplayedRuns(stored)),
   }));
@@ -32,7 +32,7 @@ export function describeLatestPlan(
  * Creates the button that starts the plan, or returns `undefined` if the plan cannot start now. The confirmation may name the affected
  * machines, because a user who may start the plan may also see all of them.
  */
-export function createStartButton(planned: DisplayedPlan, data: WebUiViewData): Button | undefined {
+export function createStartButton(planned: OfferedPlan, data: WebUiViewData): Button | undefined {
   const { plan, digest, findings } = planned;
   if (isEmptyPlan(plan) || findings.some(isBlockingFinding) || isPlanOutdated(plan, data.nowMs) || isRunStarting(data)) return undefined;
   const { summary, downtime } = describeLatestPlan(planned, data.stored);
@@ -80,10 +80,24 @@ export function findNextWindowOpening({ rootFacts, nowMs }: WebUiViewData): numb
  * Creates the button that approves the plan or withdraws its approval. Approving is offered only if the systemd timer is on and scheduled
  * runs require an approval.
  */
-export function createApprovalButton({ plan, digest }: DisplayedPlan, { rootFacts }: WebUiViewData): Button | undefined {
+export function createApprovalButton({ plan, digest }: OfferedPlan, { rootFacts }: WebUiViewData): Button | undefined {
   if (rootFacts?.approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval' };
   if (isEmptyPlan(plan) || rootFacts?.requiresApproval !== true || rootFacts.nextRunAtMs === undefined) return undefined;
-  return { action: 'approve', label: `Approve for ${formatWeekdayTime(rootFacts.nextRunAtMs)}`, fields: { plan: digest } };
+  return createApproveButton(digest, formatWeekdayTime(rootFacts.nextRunAtMs));
+}
+
+/** @param start - Names the scheduled run, such as `Sun 04:00`. */
+export function createApproveButton(digest: string, start: string): Button {
+  return {
+    action: 'approve',
+    label: `Approve for ${start}`,
+    fields: { plan: digest },
+    confirmation: {
+      question: `Approve this plan for ${start}?`,
+      consequences: ["The run's report will name you."],
+      label: 'Approve the plan',
+    },
+  };
 }
 
 /**

@@ -7,6 +7,7 @@ import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../../r
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../report/estimates/estimates.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { getRunAudit, listAuditLines } from '../../report/run-report/audit-lines.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import {
   describeMachinePlan,
@@ -38,7 +39,7 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   if (run !== undefined) {
     const { plan } = run.state;
     return markup`<h1>${plan === undefined ? 'The run is checking the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
-      <p>This is the plan of the current run. <a href="/">View the run</a></p>
+      <p>This is the plan of the current run. <a href="/">View the run</a></p>${listAuditLines(getRunAudit(run.state)).map((line) => markup`<p class="soft">${capitalizeSentence(line)}</p>`)}
       ${plan === undefined ? emptyHtml : markup`${renderTurns(plan, run.earlierRuns)}${renderPlannedPackages(plan)}`}`;
   }
   const checkButton = isCheckRunning(data) || isRunStarting(data) ? undefined : checkForUpdatesButton;
@@ -58,10 +59,10 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   const downtimeTile =
     guestsDown <= maxListedGuests ? { value: capitalizeSentence(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
   return markup`<h1>${capitalizeSentence(summary)}</h1>
-    <p class="soft">Plan from ${formatDateTime(plan.takenAtMs)}</p>
+    <p class="soft">Plan <code>${digest}</code> from ${formatDateTime(plan.takenAtMs)}</p>
     <div>${renderStartNotices(data)}
     ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
-    ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.</p>`}
+    ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
     ${rootFacts?.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">The approval is for a different plan.</p>`}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, rootFacts?.approved !== undefined)}
     ${renderFindings(blockers, `A run cannot start: ${pluralize(blockers.length, 'check')} failed`)}</div>
@@ -98,7 +99,7 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
     })}</ul>`;
 }
 
-function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
+export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { nodePlans, machines = [] } = plan;
   const skippedMachines = plan.skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
   const migrations = describePlannedMigrations(plan.moves).map((text) => markup`<p>${capitalizeSentence(text)}.</p>`);

@@ -7,6 +7,7 @@ import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { computeRunProgress, formatCurrentRunActivity, formatMigrationProgress } from '../../report/status/progress.ts';
 import { formatInterruptedRunHeadline, chooseNodeOrMachineLabel, formatQuorumStatus } from '../../report/status/results.ts';
+import { formatReasonSuffix } from '../../report/run-report/audit-lines.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { buildClusterMap, type ClusterMap } from '../cluster-map.ts';
@@ -188,8 +189,8 @@ function buildActionTile(isUrgent: boolean, detail: string): Tile {
   return { label: 'Action needed', value: isUrgent ? 'Now' : 'Yes, but not urgently', detail, tone: isUrgent ? 'bad' : 'warn' };
 }
 
-function describeOrigin({ cluster, beganAtMs, by }: RunState): string {
-  return `${cluster}, started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}`;
+function describeOrigin({ cluster, beganAtMs, by, reason }: RunState): string {
+  return `${cluster}, started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
 }
 
 function formatProgress({ state, rows }: DisplayedRun): string {

@@ -18,7 +18,7 @@ const maxListedFindings = 5;
  * Returns the latest request to check for updates or start a run. Returns `undefined` if a run has begun since that request, or if the
  * request was answered more than an hour ago.
  */
-function findCurrentRequest({ request, stored, nowMs }: WebUiViewData): BackgroundRequest | undefined {
+export function findCurrentRequest({ request, stored, nowMs }: WebUiViewData): BackgroundRequest | undefined {
   if (request === undefined || (stored.run?.state.beganAtMs ?? -Infinity) >= request.sinceMs) return undefined;
   return nowMs - (request.answeredAtMs ?? nowMs) > maxNoticeAgeMs ? undefined : request;
 }
@@ -37,16 +37,18 @@ export function renderStartNotices(data: WebUiViewData): SafeHtml {
   return markup`${renderRequest(data)}${isRunStarting(data) ? emptyHtml : renderLastStart(data)}`;
 }
 
-function renderRequest(data: WebUiViewData): SafeHtml {
+export function renderRequest(data: WebUiViewData): SafeHtml {
   const request = findCurrentRequest(data);
   if (request === undefined) return emptyHtml;
   const { action, sinceMs, by, refusal } = request;
   const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
   if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, refusal.advice, origin);
   if (isCheckRunning(data)) return markup`<p class="note live" data-pending><b>Checking for updates&hellip;</b> ${origin}</p>`;
+  if (action === 'plan' && request.answeredAtMs === undefined)
+    return markup`<p class="note live" data-pending><b>Planning a run for one machine&hellip;</b> ${origin}</p>`;
   if (isRunStarting(data))
     return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The cluster is being checked, and the run will appear on the overview. ${origin}</p>`;
-  if (action === 'check' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
+  if (action !== 'start' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
   return renderNote(
     'bad',
     'The proxroll service exited without starting a run',

@@ -166,6 +166,7 @@ const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources' | 'appr
   hold: [manageNode, 'VM.Audit'],
   unhold: [manageNode, 'VM.Audit'],
   withdraw: [manageNode, 'VM.Audit'],
+  'plan-machine': [manageNode, patchGuest],
   start: [manageNode, patchGuest],
   approve: [manageNode, patchGuest],
   resume: [manageNode, patchGuest],
