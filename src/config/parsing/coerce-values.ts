@@ -83,6 +83,9 @@ function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
   // A list with one item stands for that item, as in `drain: [always]`.
   if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(rawValue) && rawValue.length === 1 && !isYamlMapping(rawValue[0]))
     return rawValue[0];
+  // `reboot: true` is ambiguous, but releases up to 0.5.0 accepted it for guests and machines, which had no `always`.
+  if (issue.code === 'invalid_value' && /^(guests|machines)\..+\.reboot$/.test(issue.path.join('.')) && parseBoolean(rawValue) === true)
+    return 'when-needed';
   if (issue.code === 'invalid_value') return matchChoice(issue.values.map(String), rawValue) ?? rawValue;
   if (issue.code === 'invalid_union')
     return matchChoice(((issue as { readonly options?: readonly unknown[] }).options ?? []).map(String), rawValue) ?? rawValue;
@@ -218,8 +221,6 @@ const choiceSynonyms: Readonly<Record<string, readonly string[]>> = {
 
 function matchChoice(allowed: readonly string[], rawValue: unknown): string | undefined {
   if (parseBoolean(rawValue) === false) return allowed.find((word) => word === 'never' || word === 'none');
-  // `reboot: true` is unambiguous only where `always` is not offered, as for a guest.
-  if (parseBoolean(rawValue) === true) return allowed.join() === 'when-needed,never' ? 'when-needed' : undefined;
   if (typeof rawValue !== 'string') return undefined;
   const word = normalizeWord(rawValue);
   return allowed.find((choice) => normalizeWord(choice) === word || choiceSynonyms[choice]?.includes(word));

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { parseServiceCheck } from '../../model/network/service-check.ts';
 import { secretSourceSchema } from './receivers.ts';
+import { rebootModes } from './nodes.ts';
 import {
   absolutePathSchema,
   addMissingKeyIssue,
@@ -37,7 +38,7 @@ export const machineSettingKeys = {
   checks: checksSchema.optional(),
   snapshot: snapshotSchema.optional(),
   upgrade: z.enum(['full', 'security']).optional(),
-  reboot: z.enum(['when-needed', 'never']).optional(),
+  reboot: z.enum(rebootModes).optional(),
   update: updateCommandSchema.optional(),
   hold_paths: holdPathsSchema.optional(),
 };

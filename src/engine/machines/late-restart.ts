@@ -3,6 +3,7 @@
  * or a process keeps the old code of a security fix.
  */
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
+import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import { admitLateRestart } from '../../gates/plan-revision.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
@@ -46,7 +47,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
 
 /** `restart_for_fixes` may have changed during a pause. */
 async function isPlannedRestartDeferred(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
-  if (restartsGuestsForFixes(context.runtime.config)) return false;
+  if (restartsGuestsForFixes(context.runtime.config) || getRebootSetting(machinePlan, context) === 'always') return false;
   const need = await readNeed(machinePlan, stage, context);
   return !('why' in need) && need.isDeferred;
 }
@@ -78,11 +79,16 @@ function isRestartUnannounced(machinePlan: MachinePlan, context: RunContext): bo
 }
 
 /** Returns true if the plan has or allows a restart, but the machine has got `reboot: never` since. */
-function isRestartForbidden({ steps, lateRestart }: MachinePlan, context: RunContext): boolean {
+function isRestartForbidden(machinePlan: MachinePlan, context: RunContext): boolean {
+  return getRebootSetting(machinePlan, context) === 'never';
+}
+
+/** Returns the current setting of a machine whose plan has or allows a restart. */
+function getRebootSetting({ steps, lateRestart }: MachinePlan, context: RunContext): MachineSettings['reboot'] {
   const restart = lateRestart ?? steps.find(isRestartStep);
-  if (restart === undefined) return false;
+  if (restart === undefined) return undefined;
   const machine = withCurrentGuest(getPlannedMachine(restart, context), context.getClusterState().guests);
-  return getMachineSettings(context.runtime.config, machine).reboot === 'never';
+  return getMachineSettings(context.runtime.config, machine).reboot;
 }
 
 function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): string {

@@ -175,12 +175,14 @@ export function planMachinePatching(
   { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: StageSpecificPatchStepsByPhase = {},
 ): PlannedMachine | undefined {
   const { guest, title: node, settings } = machine;
-  const due = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
+  const updateCommand = settings.update === undefined ? undefined : planUpdateCommand(settings.update);
+  const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
+  const required = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
+  const isRequested = settings.reboot === 'always' && changesSoftware && required.length === 0;
+  const due = isRequested && !isHaManagedContainer(machine) ? ['reboot: always'] : required;
   const isLeftToHa = isHaManagedContainer(machine) && due.length > 0;
   const skipsRestart = isLeftToHa || settings.reboot === 'never';
   const reasons = skipsRestart ? [] : due;
-  const updateCommand = settings.update === undefined ? undefined : planUpdateCommand(settings.update);
-  const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
   if (!changesSoftware && reasons.length === 0) return undefined;
   const getsAgent = lacksAgent && reasons.length > 0;
   const removesUnattended = isUnattended && unattended === 'remove';
@@ -195,6 +197,7 @@ export function planMachinePatching(
   const notes = [
     ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
     ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
+    ...(isRequested && isHaManagedContainer(machine) ? ['reboot: always has no effect, because HA manages this container'] : []),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),

@@ -47,6 +47,7 @@ const furtherSettings: readonly Entries[] = [
 
 export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope): Trial {
   const stream = new SeededRandom(seed).stream('equivalent settings');
+  const restartStream = new SeededRandom(seed).stream('reboot: always');
   const config = (parse(cluster.config) ?? {}) as WrittenConfig;
   const owned = Object.entries(cluster.world.guests ?? {}).map(([vmid, spec]) =>
     readIntent({ ...spec, vmid, name: spec.name ?? `${spec.kind === 'lxc' ? 'ct' : 'vm'}${vmid}` }, config),
@@ -66,7 +67,8 @@ export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope)
     const hasHook = stream.chance(0.3);
     if (intent !== victim && !bystanders.includes(intent)) return { ...intent, hasHook };
     const { inside = {}, settings = {} } = (intent === victim ? damages[damage] : undefined) ?? {};
-    const added = intent === victim ? { snapshot: true, ...settings } : stream.pick(furtherSettings);
+    const drawn = intent === victim ? { snapshot: true, ...settings } : stream.pick(furtherSettings);
+    const added = restartStream.chance(0.25) ? { reboot: 'always', ...drawn } : drawn;
     return { ...addWork(intent, inside, added), hasHook, isTarget: hasTargets };
   });
   const grouped = addGroups(intents);
