@@ -116,11 +116,12 @@ export const aptFaults = {
       for (const pending of apt.upgradable) applyPackageInstall(world, world.node(node), pending);
     },
   }),
-  published: (nodes: readonly string[], packages: readonly PackageSpec[]): Fault => ({
-    title: `${packages.map(({ name, to }) => `${name} ${to}`).join(', ')} appears in the repository of ${nodes.join(', ')}`,
+  /** @param dropsOlder The repository stops offering the older versions of these packages, which is otherwise so only for Debian's. */
+  published: (nodes: readonly string[], packages: readonly PackageSpec[], dropsOlder = false): Fault => ({
+    title: `${packages.map(({ name, to }) => `${name} ${to}`).join(', ')} appears in the repository of ${nodes.join(', ')}${dropsOlder ? ', and older versions leave it' : ''}`,
     effect: { kind: 'publishes' },
     inject: ({ world }) => {
-      for (const node of nodes) publishPackages(world.node(node), packages);
+      for (const node of nodes) publishPackages(world.node(node), packages, dropsOlder);
     },
   }),
 } as const;
@@ -158,7 +159,8 @@ export const aptFaultSyntax = [
       apt: z.literal('repository-moves'),
       on: z.array(z.string()),
       packages: z.array(z.strictObject({ name: z.string(), to: z.string() })),
+      'drops-older': z.boolean().optional(),
     },
-    (fields) => aptFaults.published(fields.on, fields.packages),
+    (fields) => aptFaults.published(fields.on, fields.packages, fields['drops-older']),
   ),
 ];

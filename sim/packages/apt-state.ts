@@ -15,6 +15,8 @@ export interface SimPendingPackage {
   readonly changelog: NonNullable<PackageSpec['changelog']>;
   readonly requestsReboot: boolean;
   readonly needs: readonly string[];
+  /** The lowest version that satisfies each of `needs` for which a newer one has appeared since. Otherwise it takes the newest. */
+  readonly needsAtLeast?: Readonly<Record<string, string>>;
   readonly breaks: readonly string[];
 }
 
@@ -29,6 +31,8 @@ export class SimAptState {
   pending: SimPendingPackage[];
   /** Additional upgrades that the next `apt-get update` will find. */
   unseen: SimPendingPackage[] = [];
+  /** The packages whose older versions the next `apt-get update` will no longer find. */
+  readonly dropsOlderVersions = new Set<string>();
   /** The versions that the repositories offer besides the newest. Their `from` means nothing. */
   otherVersions: SimPendingPackage[];
   removals: string[];
@@ -92,6 +96,12 @@ export class SimAptState {
    */
   get upgradable(): readonly SimPendingPackage[] {
     return this.pending.filter(({ name, from }) => !this.held.includes(name) && !(from === undefined && this.states.get(name) === 'iHR'));
+  }
+
+  /** Returns the packages as they are now, unaffected by later changes. */
+  copyLists(): Pick<SimAptState, 'installed' | 'pending' | 'upgradable' | 'otherVersions' | 'removals'> {
+    const { installed, pending, upgradable, otherVersions, removals } = this;
+    return { installed: new Map(installed), pending: [...pending], upgradable, otherVersions: [...otherVersions], removals: [...removals] };
   }
 
   /** Returns a version that the repositories offer, as a change from the installed one. */

@@ -60,15 +60,27 @@ export function refreshPackageLists(apt: SimAptState): void {
       if (keepsOldVersions(pending)) apt.otherVersions.push(pending);
       continue;
     }
+    if (candidate !== undefined) keepNeededVersion(apt, pending.name, candidate);
     apt.otherVersions.push(...apt.pending.filter((item) => item.name === pending.name && item.to !== pending.to && keepsOldVersions(item)));
     apt.pending = apt.pending.filter(({ name }) => name !== pending.name);
     apt.pending.push(pending);
   }
   apt.unseen = [];
+  apt.otherVersions = apt.otherVersions.filter(({ name }) => !apt.dropsOlderVersions.has(name));
+  apt.dropsOlderVersions.clear();
+}
+
+/** A new version does not change what the packages that were published before it depend on. */
+function keepNeededVersion(apt: SimAptState, name: string, version: string): void {
+  const keep = (item: SimPendingPackage): SimPendingPackage =>
+    item.needs.includes(name) && !apt.unseen.includes(item) ? { ...item, needsAtLeast: { [name]: version, ...item.needsAtLeast } } : item;
+  apt.pending = apt.pending.map(keep);
+  apt.otherVersions = apt.otherVersions.map(keep);
 }
 
 /** Adds packages to the repository. The host sees them after its next `apt-get update`. */
-export function publishPackages(node: SimNode, packages: readonly PackageSpec[]): void {
+export function publishPackages(node: SimNode, packages: readonly PackageSpec[], dropsOlder = false): void {
+  if (dropsOlder) for (const { name } of packages) node.apt.dropsOlderVersions.add(name);
   node.apt.unseen.push(...packages.map((item) => toSimPendingPackage(item, node.apt.installed)));
   node.apt.otherVersions.push(...packages.flatMap(listOlderVersions));
 }

@@ -6,7 +6,12 @@ export interface SimPin {
   /** The words of the `Package` field, without their architecture. */
   readonly packages: readonly string[];
   readonly version: string;
+  /** True if the priority is positive. */
+  readonly allows?: true;
 }
+
+/** What apt knows when it chooses versions. */
+export type SimPackageLists = ReturnType<SimAptState['copyLists']>;
 
 export interface SimResolution {
   readonly packages: readonly SimPendingPackage[];
@@ -15,11 +20,11 @@ export interface SimResolution {
   readonly keptBack: readonly string[];
 }
 
-/** Reads the stanzas with a negative priority. */
 export function parsePreferences(text: string): readonly SimPin[] {
-  return Array.from(text.matchAll(/^Package: (.*)\nPin: version (.*)\nPin-Priority: -\d+$/gm), ([, names = '', version = '']) => ({
+  return Array.from(text.matchAll(/^Package: (.*)\nPin: version (.*)\nPin-Priority: (-?)\d+$/gm), ([, names = '', version = '', sign]) => ({
     packages: names.split(' ').map((name) => name.replace(/:any$/, '')),
     version,
+    ...(sign === '' ? { allows: true as const } : {}),
   }));
 }
 
@@ -34,14 +39,16 @@ function matchesVersionPin(pin: string, version: string): boolean {
   return (rest !== pin && version.toLowerCase().startsWith(rest.toLowerCase())) || matchesGlob(rest, version);
 }
 
+/** The first stanza that matches a version counts. */
 function isPinnedAway({ name, source, to }: SimPendingPackage, pins: readonly SimPin[]): boolean {
   const matches = (word: string) =>
     word.startsWith('src:') ? matchesGlob(word.slice(4), source) : matchesGlob(word, name.replace(/:.*/, ''));
-  return pins.some(({ packages, version }) => matchesVersionPin(version, to) && packages.some(matches));
+  const pin = pins.find(({ packages, version }) => matchesVersionPin(version, to) && packages.some(matches));
+  return pin !== undefined && pin.allows !== true;
 }
 
 /** Returns the newest version that no pin forbids, if it is an upgrade. Each version of a kernel image is a package of its own. */
-function findCandidate(apt: SimAptState, newest: SimPendingPackage, pins: readonly SimPin[]): SimPendingPackage | undefined {
+function findCandidate(apt: SimPackageLists, newest: SimPendingPackage, pins: readonly SimPin[]): SimPendingPackage | undefined {
   if (!isPinnedAway(newest, pins)) return newest;
   const [candidate] = apt.otherVersions
     .filter((other) =>
@@ -55,7 +62,7 @@ function findCandidate(apt: SimAptState, newest: SimPendingPackage, pins: readon
 }
 
 /** @param mayRemove False for `apt-get upgrade`, which keeps a package back rather than remove another. */
-export function resolveUpgrade(apt: SimAptState, pins: readonly SimPin[], mayRemove: boolean): SimResolution {
+export function resolveUpgrade(apt: SimPackageLists, pins: readonly SimPin[], mayRemove: boolean): SimResolution {
   let packages = apt.upgradable.flatMap((newest) => findCandidate(apt, newest, pins) ?? []);
   // Any version satisfies the dependency on a new package, as with the series that `proxmox-default-kernel` names.
   const isChosen = (item: SimPendingPackage) =>
@@ -63,8 +70,13 @@ export function resolveUpgrade(apt: SimAptState, pins: readonly SimPin[], mayRem
   const lacksUpdate = (name: string) => apt.pending.some((item) => item.name === name && !isChosen(item));
   const isNeeded = (name: string, by: readonly SimPendingPackage[]) => by.some(({ needs }) => needs.includes(name));
   const listBroken = ({ breaks }: SimPendingPackage) => breaks.filter((name) => apt.installed.has(name) && lacksUpdate(name));
+  const lacksVersion = (name: string, lowest: string | undefined) => {
+    if (lowest === undefined) return lacksUpdate(name);
+    const version = packages.find((other) => other.name === name)?.to ?? apt.installed.get(name);
+    return version === undefined || compareVersions(version, lowest) < 0;
+  };
   const isInstallable = (item: SimPendingPackage) =>
-    !item.needs.some(lacksUpdate) &&
+    !item.needs.some((name) => lacksVersion(name, item.needsAtLeast?.[name])) &&
     (mayRemove || listBroken(item).length === 0) &&
     (item.from !== undefined || !isNeeded(item.name, apt.pending) || isNeeded(item.name, packages));
   while (!packages.every(isInstallable)) packages = packages.filter(isInstallable);

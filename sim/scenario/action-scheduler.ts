@@ -24,6 +24,10 @@ export class ActionScheduler {
     return this.#due(({ of }) => of.kind === 'start');
   }
 
+  onApproval(): ScenarioAction[] {
+    return this.#due(({ of }) => of.kind === 'approval');
+  }
+
   onWorldEvent(event: Parameters<Extract<ScenarioAction['when']['of'], { kind: 'fact' }>['matches']>[0]): ScenarioAction[] {
     return this.#due(({ of }) => of.kind === 'fact' && of.matches(event));
   }

@@ -11,6 +11,7 @@ export interface ActionTrigger {
   readonly guests: readonly string[];
   readonly of:
     | { readonly kind: 'start' }
+    | { readonly kind: 'approval' }
     | { readonly kind: 'fact'; readonly matches: (event: WorldEvent) => boolean }
     | { readonly kind: 'run'; readonly says: string };
 }
@@ -104,6 +105,7 @@ const runEventPattern = /^run (began|paused|drained|resumed|finished|abandoned)$
 export function formatTriggerExamples(): string {
   const examples = [
     'start',
+    'plan approved',
     ...phrases.map(([example]) => example),
     'run paused',
     'run drained',
@@ -121,6 +123,7 @@ export function parseActionTrigger(text: string): ActionTrigger | undefined {
     delayed === null ? 0 : Number(delayed[1]) * ({ ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }[delayed[2] ?? 's'] ?? 1000);
   const phrase = delayed === null ? text : (delayed[3] ?? 'start');
   if (phrase === 'start') return { text, afterMs, ...extractNames(undefined), of: { kind: 'start' } };
+  if (phrase === 'plan approved') return { text, afterMs, ...extractNames(undefined), of: { kind: 'approval' } };
   const runMatch = nodeStepPattern.exec(phrase) ?? machineStepPattern.exec(phrase) ?? runEventPattern.exec(phrase);
   if (runMatch !== null) return { text, afterMs, ...extractNames(runMatch.groups), of: { kind: 'run', says: phrase } };
   for (const [, pattern, read] of phrases) {

@@ -129,7 +129,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     if (kind === 'resume' && hasUnfinishedRun()) cancellation = undefined;
   };
   const approvals: StoredApprovalRecord[] = [];
-  const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
+  const onApproval = (plan: Plan): void => {
+    approvals.push({ journalLength: journal.length, plan });
+    fire(triggers.onApproval());
+  };
   const calls = new CallFaultInjector();
   const print = (subject: string, text: string): void =>
     void log.push(`T+${formatElapsedTime(clock.elapsed())}  ${subject.padEnd(8)} ${text}`);
