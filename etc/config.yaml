@@ -237,9 +237,10 @@
 # (whole number, 1 to 90)
 #lead_days: 5
 
-# Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was
-# approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the
-# difference; with `on_repository_change: continue`, a change in the packages is accepted.
+# Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and
+# disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan,
+# unless `on_repository_change` is `continue`. If the run would need a further restart, shutdown or machine,
+# nothing starts and you are notified.
 # (one of any-plan, approved-plans)
 #timer: any-plan
 
@@ -255,7 +256,8 @@
 #kernel_errors: pause
 
 # What to do when a repository has changed since the plan was made, so that a node would get different packages:
-# `pause` and show the difference, or `continue` with the new ones and log them.
+# `pause` and show the difference, or `continue` with the new ones and log them. With `pause`, a run that was
+# approved for the timer keeps to the approved versions instead of pausing.
 # (one of pause, continue)
 #on_repository_change: pause
 

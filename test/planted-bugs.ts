@@ -650,14 +650,14 @@ config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: web, 121: mail 
     ports: withNewestPlanApproved,
   },
   {
-    invariant: 21,
-    bug: 'an approval is taken to cover a plan that has changed since',
+    invariant: 36,
+    bug: 'an approval is taken to cover a further restart',
     scenario: `${threeNodeScenario}trigger: timer
 approved: stored
 config: { timer: approved-plans }
 do:
   - { when: start, person: starts-backup, guest: 102, takes: 10m }
-  - { when: +5m after start, guest: 130, appears-on: pve2 }`,
+  - { when: +5m after start, guest: 130, appears-on: pve2, kind: lxc }`,
     ports: withNewestPlanApproved,
   },
   {

@@ -1,7 +1,7 @@
 /** Planted bugs that break a promise to the operator: about requests, windows, approvals, or what proxroll never does. */
 import { PauseError } from '../src/model/run/pause.ts';
 import type { Ports } from '../src/ports/ports.ts';
-import type { Argv, Host } from '../src/ports/shell.ts';
+import type { Argv, Host, ShellCommand } from '../src/ports/shell.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import { withRewrittenOutput, withRewrittenResponses, withShell } from './planted-ports.ts';
 
@@ -58,6 +58,27 @@ function withHiddenPackage(name: string): (real: Ports) => Ports {
   };
   return (real) =>
     withRewrittenOutput(real, (_command, { stdout }) => hide(hide(stdout, 'Inst', /^\d+(?= upgraded)/m), 'Remv', /\d+(?= to remove)/));
+}
+
+const newerVersionAfterApproval = `${oneNodeDue}trigger: timer
+approved: stored
+config: { timer: approved-plans }
+do: [{ when: plan approved, apt: repository-moves, on: [pve2], packages: [{ name: pve-manager, to: 9.1.99 }] }]`;
+
+/** Changes the apt preferences that proxroll passes in a command. */
+function withEditedPins(edit: (argv: Argv, pins: string) => string): (real: Ports) => Ports {
+  const rewrite = (command: ShellCommand): ShellCommand => {
+    const [program, ...words] = command.argv;
+    return { ...command, argv: [program, ...words.map((word) => (word.includes('Pin-Priority') ? edit(command.argv, word) : word))] };
+  };
+  return (real) => ({
+    ...real,
+    shell: {
+      run: (host, command) => real.shell.run(host, rewrite(command)),
+      runAll: (host, commands) => real.shell.runAll(host, commands.map(rewrite)),
+      disconnect: (host) => real.shell.disconnect(host),
+    },
+  });
 }
 
 const dnsServer = 'kind: lxc, inside: { services: [unbound.service] }';
@@ -196,6 +217,18 @@ do:
   - { when: pve/pve2/drain started, apt: repository-moves, on: [pve2], packages: [{ name: lxcfs, to: 6.9.9 }] }
   - { when: pve/pve2/drain started, person: refreshes-lists, node: pve2 }`,
     ports: withHiddenPackage('lxcfs'),
+  },
+  {
+    invariant: 21,
+    bug: 'the timer installs a newer version than the approved one',
+    scenario: newerVersionAfterApproval,
+    ports: withEditedPins((argv, pins) => (argv.includes('-s') ? pins : '')),
+  },
+  {
+    invariant: 21,
+    bug: 'the timer leaves out an approved version because there is a newer one',
+    scenario: newerVersionAfterApproval,
+    ports: withEditedPins((_argv, pins) => pins.replace('pve-manager:any', 'other:any')),
   },
   {
     invariant: 21,

@@ -2,15 +2,15 @@
  * Checks that nothing changes before the run is admitted. The approved and the executed plan are compared field by field,
  * independently of the product's digest.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
-import type { Plan } from '../../src/model/plan/plan.ts';
+import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
+import { findOmittedApprovedVersion } from './approved-versions.ts';
 import type { RunHistory } from './history.ts';
 
 export function checkAdmittedBeforeChanges(history: RunHistory): string | undefined {
-  return findStepBeforeAdmission(history) ?? findUnapprovedChange(history);
+  return findStepBeforeAdmission(history) ?? findUnapprovedChange(history) ?? findOmittedApprovedVersion(history);
 }
 
 function findStepBeforeAdmission({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
@@ -35,9 +35,8 @@ function findStepBeforeAdmission({ journal, onDisk, admission, config, world }: 
     if (!isTimer || config.timer !== 'approved-plans') continue;
     const approved = admission.approvals.filter(({ journalLength }) => journalLength <= index).at(-1)?.plan;
     if (approved === undefined) return `${event.step} started in a timer run although no plan was approved`;
-    const withPackages = config.on_repository_change !== 'continue';
-    if (!isDeepStrictEqual(summarizePlan(approved, withPackages), summarizePlan(plan, withPackages)))
-      return `${event.step} started in a timer run whose plan differs from the approved one`;
+    const unapproved = findUnapprovedWork(approved, plan, config.on_repository_change !== 'continue');
+    if (unapproved !== undefined) return `${event.step} started in a timer run whose plan has ${unapproved}, unlike the approved one`;
   }
   return undefined;
 }
@@ -51,12 +50,17 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
   return event?.type === 'plan.made' ? event.plan : undefined;
 }
 
-function summarizePlan({ nodePlans, machines = [] }: Plan, withPackages: boolean): unknown {
-  return [...nodePlans, ...machines].map((turn) => ({
-    machine: turn.node,
-    steps: turn.steps.map(({ kind }) => kind),
-    guests: 'guests' in turn ? turn.guests.map(({ vmid, method }) => `${vmid} ${method}`) : [],
-    packages: withPackages ? turn.set?.changes.map(({ name, to }) => `${name} ${to}`) : undefined,
-    removals: withPackages ? turn.set?.removals : undefined,
-  }));
+/** Finds a machine or a package that the approved plan lacks. What the run then interrupts is checked in the world. */
+function findUnapprovedWork(approved: Plan, { nodePlans, machines = [] }: Plan, withPackages: boolean): string | undefined {
+  const listPackages = ({ set }: NodePlan | MachinePlan) =>
+    set === undefined
+      ? []
+      : [...set.changes.map(({ name, to }) => `${name} ${to}`), ...set.removals.map((name) => `the removal of ${name}`)];
+  for (const turn of [...nodePlans, ...machines]) {
+    const old = [...approved.nodePlans, ...(approved.machines ?? [])].find(({ node }) => node === turn.node);
+    if (old === undefined) return turn.node;
+    const extra = withPackages ? listPackages(turn).find((text) => !listPackages(old).includes(text)) : undefined;
+    if (extra !== undefined) return `${extra} on ${turn.node}`;
+  }
+  return undefined;
 }

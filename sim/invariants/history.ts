@@ -5,6 +5,7 @@ import type { Plan } from '../../src/model/plan/plan.ts';
 import type { SimPendingPackage } from '../packages/apt-state.ts';
 import { getFaultEffect, type TimedWorldCommand, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { World } from '../world/world.ts';
+import type { SimPackageLists, SimPin } from '../packages/resolver.ts';
 
 export interface RunHistory {
   readonly facts: readonly WorldLogEntry[];
@@ -78,6 +79,9 @@ export interface MachinePatchState {
   readonly pending: readonly SimPendingPackage[];
   /** The pending updates that no hold or rejection keeps back. */
   readonly due: readonly SimPendingPackage[];
+  readonly apt: SimPackageLists;
+  /** The rejections that have applied to the machine at any time. */
+  readonly rejectionPins: readonly SimPin[];
   readonly runningKernel: string;
   readonly nextKernel: string;
   readonly newestKernel: string;

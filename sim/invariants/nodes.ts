@@ -16,9 +16,10 @@ import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
 import { readGuestPolicyAt, readMachineUpgrade } from './configuration.ts';
-import { listDueUpdates } from './withheld.ts';
+import { listAllRejectionPins, listDueUpdates } from './withheld.ts';
 import { mayWaitForKernel } from './kernel-waits.ts';
 import { readNodeSettings, checkHeldRebootsReported } from './node-settings.ts';
+import { findLimitingPlan } from './approved-versions.ts';
 
 /** A run cannot notice a change that happens this shortly before its command. */
 const raceWindowMs = 15_000;
@@ -252,6 +253,8 @@ export function capturePatchStates({ facts, world }: Pick<RunHistory, 'facts' | 
     name: machine.name,
     pending: [...machine.apt.pending],
     due: listDueUpdates(machine, { facts, world }),
+    apt: machine.apt.copyLists(),
+    rejectionPins: listAllRejectionPins(machine, { facts, world }),
     runningKernel: machine.runningKernel,
     nextKernel: machine.nextKernel,
     newestKernel: getNewestKernel(machine),
@@ -270,7 +273,13 @@ export function checkReportedNodesPatched(history: RunHistory): string | undefin
       history.processes.some((process) => process.isStartedByTimer && process.atMs > atMs);
     const states = (isFollowed ? patchStates : undefined) ?? capturePatchStates(history);
     const past = journal.slice(0, index);
-    const what = findUnpatchedMachine(event, states, splitIntoRuns(past).at(-1) ?? past, history);
+    const what = findUnpatchedMachine(
+      event,
+      states,
+      splitIntoRuns(past).at(-1) ?? past,
+      findLimitingPlan(history, index) !== undefined,
+      history,
+    );
     if (what !== undefined) return what;
   }
   const done = journal.find(({ event }) => event.type === 'run.finished')?.event;
@@ -282,6 +291,7 @@ function findUnpatchedMachine(
   done: RunEventPayload<'run.finished'>,
   states: readonly MachinePatchState[],
   run: RunHistory['journal'],
+  isLimitedByApproval: boolean,
   history: RunHistory,
 ): string | undefined {
   const { facts, world, config } = history;
@@ -301,7 +311,10 @@ function findUnpatchedMachine(
       : config.upgrade === 'none'
         ? 'none'
         : readMachineUpgrade(name, history);
-    if (upgrade === 'full' && !isRollback && due.length > 0)
+    // Invariant 21 checks that the approved versions are not among those that an approved run reports as left.
+    const isReported =
+      isLimitedByApproval && done.left.some((line) => line.startsWith(`${name}: `) && /approved|updates have appeared/.test(line));
+    if (upgrade === 'full' && !isRollback && due.length > 0 && !isReported)
       return `${name} is reported as patched, but has ${due.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||

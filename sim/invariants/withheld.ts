@@ -19,10 +19,15 @@ function toRegularExpressionPin(pattern: string): string {
   return `/^${pattern.replaceAll(/[.+^]/g, '\\$&').replaceAll('*', '.*')}$/`;
 }
 
+/** Returns the rejections that have applied to a machine at any time, as pins. */
+export function listAllRejectionPins(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPin[] {
+  const rejections = facts.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
+  return listRejectionPins(rejections, machine, world);
+}
+
 /** Lists the pending updates of a machine that no rejection has held back at any time. */
 export function listDueUpdates(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPendingPackage[] {
-  const rejections = facts.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
-  const pins = listRejectionPins(rejections, machine, world);
+  const pins = listAllRejectionPins(machine, { facts, world });
   const { pending, held } = machine.apt;
   // apt keeps back a package that needs one which is on hold.
   const upgradable = machine.apt.upgradable.filter(({ needs }) => !needs.some((name) => held.includes(name)));

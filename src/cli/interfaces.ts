@@ -145,6 +145,8 @@ export interface CliActions {
     readonly targets?: readonly string[] | undefined;
     /** Who would start the run, which decides whether new kernels wait. The default is an operator. */
     readonly trigger?: RunTrigger;
+    /** Plans only the approved versions if that trigger keeps to an approval. */
+    readonly asApproved?: boolean;
     /** The time until that start. */
     readonly aheadMs?: number;
     readonly onRefresh?: (machines: number) => void;

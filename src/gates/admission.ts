@@ -9,17 +9,13 @@ import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { ClusterHold } from '../model/cluster/hold.ts';
 import { describePauseWaitCondition, type PauseCode } from '../model/run/pause.ts';
-import {
-  describePlanDifferences,
-  plansDifferOnlyInPackages,
-  computePlanDigest,
-  limitPlanToReference,
-  referenceMatchesPlan,
-} from '../model/plan/plan-facts.ts';
+import { describePlanDifferences, computePlanDigest, limitPlanToReference, referenceMatchesPlan } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
 import { formatCommandWithTargets } from '../model/plan/targets.ts';
+import { listUnapprovedWork, type ApprovalSettings } from './approval-coverage.ts';
+import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
 
 /**
  * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
@@ -77,7 +73,7 @@ export interface RunStartWaitProgress {
 
 export interface RunAdmissionRequest {
   readonly trigger: RunTrigger;
-  readonly config: Pick<Config, 'timer' | 'on_repository_change'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
+  readonly config: ApprovalSettings & Pick<Config, 'timer'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
   readonly hold?: ClusterHold | undefined;
   readonly run?: UnfinishedRun | undefined;
   /** The results of the pre-run checks. A closed maintenance window, or a run in progress on another node, is reported as a finding too. */
@@ -135,7 +131,7 @@ export function admitRun(request: RunAdmissionRequest): RunAdmissionVerdict {
   if (origin.kind === 'operator' && origin.plan !== undefined && !referenceMatchesPlan({ digest: origin.plan, plan: requestedPlan }, plan))
     return { kind: 'plan-changed', requested: origin.plan };
   if (triggerRequiresPlanApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
-    return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
+    return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval, config)] };
   return { kind: 'admit' };
 }
 
@@ -184,14 +180,20 @@ export function pausedRunNeedsOperator({ phase, paused, cancelling }: Unfinished
   return phase === 'paused' && cancelling === undefined && (paused === undefined || describePauseWaitCondition(paused.code) === 'you');
 }
 
-export function isPlanApproved(
-  plan: Plan,
-  approval: StoredPlanApproval | undefined,
-  config: Pick<Config, 'on_repository_change'>,
-): boolean {
+export function isPlanApproved(plan: Plan, approval: StoredPlanApproval | undefined, config: ApprovalSettings): boolean {
   if (approval === undefined) return false;
   if (referenceMatchesPlan(approval, plan)) return true;
-  return config.on_repository_change === 'continue' && approval.plan !== undefined && plansDifferOnlyInPackages(approval.plan, plan);
+  return approval.plan !== undefined && listUnapprovedWork(approval.plan, plan, config).length === 0;
+}
+
+const maxUnapprovedWorkShown = 5;
+
+/** Describes in one line why the approval does not cover the plan. */
+export function describeUnapprovedWork(plan: Plan, approval: StoredPlanApproval, config: ApprovalSettings): string {
+  if (approval.plan === undefined) return describePlanDifferences(approval.digest, undefined, plan);
+  const work = listUnapprovedWork(approval.plan, plan, config);
+  const omitted = work.length - maxUnapprovedWorkShown;
+  return [...work.slice(0, maxUnapprovedWorkShown), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ');
 }
 
 /**
@@ -232,7 +234,7 @@ function getWindowRemainingMs(window: MaintenanceWindowStatus): number {
   return window.kind === 'open' ? window.leftMinutes * minuteMs : 0;
 }
 
-function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefined): Finding {
+function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefined, config: RunAdmissionRequest['config']): Finding {
   return {
     check: 'approval',
     severity: 'blocker',
@@ -241,8 +243,8 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
       ? { headline: 'no plan is approved for the timer', evidence: '' }
       : {
           headline: `the cluster has changed since plan ${approval.digest} was approved`,
-          evidence: describePlanDifferences(approval.digest, approval.plan, plan),
+          evidence: describeUnapprovedWork(plan, approval, config),
         }),
-    advice: `review the plan: proxroll ${formatCommandWithTargets('plan', plan.targets)}; then: proxroll approve ${computePlanDigest(plan)}`,
+    advice: `review the plan: proxroll ${formatCommandWithTargets('plan', plan.targets)}; then: proxroll approve ${isLimitedByApproval(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
   };
 }

@@ -91,7 +91,11 @@ export function mayInstallOtherPackages(run: PlanBinding, config: PlanRevisionRe
 
 type Turn = NodePlan | MachinePlan;
 
-function listPlanWidenings({ admitted, revised, withdrawnOn }: PlanRevisionRequest): readonly PlanWidening[] {
+export function listPlanWidenings({
+  admitted,
+  revised,
+  withdrawnOn,
+}: Pick<PlanRevisionRequest, 'admitted' | 'revised' | 'withdrawnOn'>): readonly PlanWidening[] {
   const admittedTurns = new Map(listTurns(admitted).map((turn) => [turn.node, turn]));
   // A guest counts as announced for the whole run, because the run itself may move it to a node that is patched later.
   const announced = listTurns(admitted).flatMap(listDisruptedGuests);

@@ -12,6 +12,9 @@ import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
 import { groupSimilarFindings } from '../report/plan/findings.ts';
+import { isLimitedByApproval, listUpdatesLeftByApproval } from '../model/plan/left-by-approval.ts';
+import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
+import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -51,12 +54,22 @@ export function buildUpcomingRunNotification(
       ...before,
       ...listInterruptionFacts(approval?.admittedPlan ?? plan, earlier, formatNames),
       ...kernels,
+      ...listApprovalFacts(plan, formatNames),
       ...after,
       skip,
     ];
     return buildFullAndBriefNotificationFacts(list(formatAllNames), list(formatTruncatedList));
   };
   const order = describeOrder(plan);
+  if (isEmptyPlan(plan) && isLimitedByApproval(plan))
+    return {
+      ...base,
+      severity: 'warning',
+      outcome: `new approval needed before ${when}: none of the pending updates is approved`,
+      text: '',
+      code: 'approval',
+      facts: toNotificationFacts(...listApprovalFacts(plan, formatTruncatedList), approveCurrentPlan),
+    };
   if (isEmptyPlan(plan))
     return {
       ...base,
@@ -92,7 +105,7 @@ export function buildUpcomingRunNotification(
   if (approvedPlan !== undefined && difference === undefined)
     return {
       ...base,
-      severity: 'info',
+      severity: losesSecurityUpdate(plan) ? 'warning' : 'info',
       outcome: `approved for ${what}`,
       text: `This plan was ${approved}.`,
       ...buildFacts([], []),
@@ -103,8 +116,26 @@ export function buildUpcomingRunNotification(
     outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
     text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
-    ...buildFacts([order], [['to approve it', `proxroll approve ${computePlanDigest(plan)}`]]),
+    ...buildFacts(
+      [order],
+      [isLimitedByApproval(plan) ? approveCurrentPlan : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
+    ),
   };
+}
+
+const approveCurrentPlan: NameValuePair = ['to approve the current plan', 'proxroll approve'];
+
+/** Names the machines on which the run leaves updates out, because it keeps to the approved versions. */
+function listApprovalFacts(plan: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
+  const describe = (wanted: WithholdingCause, name: string, what: string): readonly NameValuePair[] => {
+    const affected = listUpdatesLeftByApproval(plan).filter(({ withheld }) => withheld.some(({ cause }) => cause === wanted));
+    return affected.length === 0 ? [] : [[name, `${what} on ${formatNames(affected.map(({ subject }) => subject))}`]];
+  };
+  return [...describe('not-approved', 'not approved', 'updates'), ...describe('unavailable', 'no longer available', 'approved updates')];
+}
+
+function losesSecurityUpdate(plan: Plan): boolean {
+  return listUpdatesLeftByApproval(plan).flatMap(listUnavailableUpdates).some(isSecurityUpdate);
 }
 
 function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): NameValuePair {

@@ -80,7 +80,7 @@ test('still needs the approval when a timer run is killed before its plan and th
 test('ends a timer run, and does not pause it, when its plan changes after it began', async () => {
   const service = await createCluster(approvedPlans);
   await service.calls(['approve', '--yes']);
-  killAfterRunBegan(service, () => service.world.node('pve3').apt.pending.splice(0, 1));
+  killAfterRunBegan(service, () => service.world.addGuest(210, { kind: 'lxc', name: 'scratch', on: 'pve3' }));
   assert.equal(await service.runs(), 3);
   assert.deepEqual(patchedNodes(service), []);
   assert.equal((await readStatus(service)).phase, 'abandoned');

@@ -23,7 +23,7 @@ const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as con
 const plan = buildTestPlan();
 const digest = 'e1ff2239af0f';
 const approval = { digest, plan };
-const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ removals: ['libold1'] }) })] });
+const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ changes: [] }) })] });
 const withReboot = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
 
 const finding = (check: string, severity: Finding['severity']): Finding => ({
@@ -155,7 +155,11 @@ test('says how to approve, and what has changed since an approval', () => {
   assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: otherPackages } }), {
     kind: 'blocked',
     findings: [
-      { ...refusal, headline: 'the cluster has changed since plan 0123456789ab was approved', evidence: 'gone: pve2: removes libold1' },
+      {
+        ...refusal,
+        headline: 'the cluster has changed since plan 0123456789ab was approved',
+        evidence: 'pve2: added: nano=8.4-2; no longer pending: none',
+      },
     ],
   });
 });

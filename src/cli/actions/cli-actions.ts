@@ -64,6 +64,8 @@ import { planRollback } from '../../engine/lifecycle/begin-rollback.ts';
 import { findRunAwaitingRollback } from '../../engine/lifecycle/take-over.ts';
 import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
+import { withApprovedVersions } from '../../engine/planning/approved-versions.ts';
+import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -104,15 +106,19 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       });
     },
     checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
-    plan: async ({ nodes, targets = globals.targets, trigger = { kind: 'operator' }, aheadMs, onRefresh }) => {
+    plan: async ({ nodes, targets = globals.targets, trigger = { kind: 'operator' }, asApproved = false, aheadMs, onRefresh }) => {
       const planning = await withKernelPolicy(withoutMaintenanceWindows(runtime), trigger, undefined, aheadMs);
-      const planned = await discoverClusterAndBuildPlan(planning, { nodes, targets }, onRefresh);
+      const planned = await discoverClusterAndBuildPlan(
+        asApproved ? await withApprovedVersions(planning, trigger) : planning,
+        { nodes, targets },
+        onRefresh,
+      );
       // The web UI offers to start the newest full plan. A plan made with a non-default configuration file is only a trial, so it is not
       // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
       const isFullPlan =
         !isTrial && nodes.length === 0 && !targets && !globals.stages && !globals.rebootOnly && !globals.renew && !globals.accept;
-      await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);
+      await savePlanByDigest(store, planned.plan, isFullPlan && !isLimitedByApproval(planned.plan) ? planned.findings : undefined);
       return planned;
     },
     planRollback: async (request) => {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Config } from '../../config/schema.ts';
-import { isPlanApproved, triggerRequiresPlanApproval } from '../../gates/admission.ts';
-import { describePlanDifferences, computePlanDigest, limitPlanToReference } from '../../model/plan/plan-facts.ts';
+import { describeUnapprovedWork, isPlanApproved, triggerRequiresPlanApproval } from '../../gates/admission.ts';
+import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -112,5 +112,5 @@ export async function getPlanApprovalStatus(
   if (approval === undefined || stored === undefined) return {};
   return isPlanApproved(plan, stored, config)
     ? { approval, admittedPlan: limitPlanToReference(stored, plan) }
-    : { approval, difference: describePlanDifferences(approval.digest, stored.plan, plan) };
+    : { approval, difference: describeUnapprovedWork(plan, stored, config) };
 }

@@ -18,6 +18,7 @@ import { findBlockingRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { formatSuspendedRunsNotice } from '../../report/status/drain-status.ts';
 import { notificationTestOutput, type NotificationTestResult } from '../json/setup.ts';
+import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
 
 export function addNotifyCommand(program: Command, session: CliSession): void {
   const notify = program.command('notify').description('test the notifications, or send the plan of the next run');
@@ -103,13 +104,14 @@ async function announceNextRun(session: CliSession): Promise<string> {
     nodes: [],
     targets: isNew ? await actions.readApprovedTargets() : blockingRun.state.targets?.requested,
     trigger: { kind: 'timer' },
+    asApproved: isNew,
     aheadMs: Math.max(0, remainingMs),
     ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
     return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;
-  if (isEmptyPlan(plan) && !findings.some(({ check }) => check === 'kernel-series')) {
+  if (isEmptyPlan(plan) && !isLimitedByApproval(plan) && !findings.some(({ check }) => check === 'kernel-series')) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;
   }

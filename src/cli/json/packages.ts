@@ -29,7 +29,7 @@ export const packageChangeFields: Fields<PackageChange> = {
 export const packageChanges = list(named('PackageChange', 'A package to install or upgrade.', object<PackageChange>(packageChangeFields)));
 
 export const withholdingFields: Fields<Pick<WithheldVersion, 'cause' | 'reason' | 'indirect'>> = {
-  cause: [oneOf('rejected', 'kernel-series', 'lead-node'), 'Why the version is withheld.'],
+  cause: [oneOf('rejected', 'kernel-series', 'lead-node', 'not-approved', 'unavailable'), 'Why the version is withheld.'],
   reason: [text, 'The explanation, which may be empty.'],
   indirect: [flag, 'True if it only waits for another version that is withheld.'],
 };
@@ -51,10 +51,11 @@ const skippedUpdates = object<SkippedUpdates>({
 const withheldVersion = object<WithheldVersion>({
   package: [text, 'A binary or source package. `*` matches anything.'],
   version: [text, 'A version. `*` matches anything.'],
+  except: [optional(texts), 'The versions that it leaves alone, as `name=version`.'],
   ...withholdingFields,
 });
 
-const withheldUpdate = object<WithheldUpdate>({
+export const withheldUpdate = object<WithheldUpdate>({
   ...packageChangeFields,
   ...withholdingFields,
   cves: [optional(texts), 'The CVEs that its changelog mentions.'],

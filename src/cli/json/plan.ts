@@ -29,7 +29,7 @@ import {
   verbatim,
 } from './json-type.ts';
 import { guestFields, machineField, machineTitle } from './machines.ts';
-import { packageSet } from './packages.ts';
+import { packageSet, withheldUpdate } from './packages.ts';
 
 type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[number];
 
@@ -138,6 +138,7 @@ export const skippedMachines = list(
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],
+      leftByApproval: [optional(list(withheldUpdate)), 'The updates that it does not get in a run that keeps to approved versions.'],
       awaitsNextRestart: [flag, 'True if nothing remains but security fixes that are meant to wait for its next restart.'],
       onlyNeedsRestart: [flag, 'True if it only needs a restart, which proxroll may not perform.'],
     }),

@@ -24,19 +24,47 @@ export function withAptPins(argv: Argv, pins: readonly WithheldVersion[] = []): 
   return ['sh', '-c', aptPinsWrapperScript, 'apt-pins', formatAptPreferences(pins), program, '-o', option, ...rest];
 }
 
-/** @throws Error if a name or version could be read as anything else. */
+/**
+ * The pins with exceptions come last, so that an exception never overrides another pin.
+ *
+ * @throws Error if a name or version could be read as anything else.
+ */
 export function formatAptPreferences(pins: readonly WithheldVersion[]): string {
-  return pins
-    .map(({ package: name, version }) => {
-      if (!isValidRejectedPackage(name.replaceAll('*', '')) || !isValidVersionPattern(version))
-        throw new Error(`this is not a valid pin for apt: ${toSingleLine(`${name} ${version}`, 100)}`);
-      // Proxmox builds the signed image of a kernel from a second source package.
-      const signed = getKernelSeriesPackage(name) === name ? [`src:${name.replace('kernel-', 'kernel-signed-')}`] : [];
-      // Without `:any`, a pin applies only to the machine's main architecture.
-      const names = [name, `src:${name}`, ...signed].map((word) => `${word}:any`);
-      return `Package: ${names.join(' ')}\nPin: version ${formatVersionPin(version)}\nPin-Priority: -1\n\n`;
-    })
-    .join('');
+  return [
+    ...pins.filter(({ except }) => except === undefined).map(formatPin),
+    ...pins.filter(({ except }) => except !== undefined).map(formatPinWithExceptions),
+  ].join('');
+}
+
+function formatPin({ package: name, version }: WithheldVersion): string {
+  assertValidPin(name, version);
+  // Proxmox builds the signed image of a kernel from a second source package.
+  const signed = getKernelSeriesPackage(name) === name ? [`src:${name.replace('kernel-', 'kernel-signed-')}`] : [];
+  return formatStanza([name, `src:${name}`, ...signed], formatVersionPin(version), -1);
+}
+
+/** An exception gets apt's default priority, which is above that of an installed version and too low for a downgrade. */
+function formatPinWithExceptions({ package: name, version, except = [] }: WithheldVersion): string {
+  if (name !== '*') assertValidPin(name, version);
+  // Packages share a stanza if they share a version, because all stanzas have to fit into one argument.
+  const namesByVersion = new Map<string, string[]>();
+  for (const spec of except) {
+    const [allowedName = '', allowedVersion = ''] = spec.split('=');
+    assertValidPin(allowedName, allowedVersion);
+    namesByVersion.set(allowedVersion, [...(namesByVersion.get(allowedVersion) ?? []), allowedName]);
+  }
+  const exceptions = [...namesByVersion].map(([allowedVersion, names]) => formatStanza(names, allowedVersion, 500));
+  return [...exceptions, formatStanza([name], '*', -1)].join('');
+}
+
+/** Without `:any`, a pin applies only to the machine's main architecture, and apt ignores a version pin for `*`. */
+function formatStanza(names: readonly string[], version: string, priority: number): string {
+  return `Package: ${names.map((name) => `${name}:any`).join(' ')}\nPin: version ${version}\nPin-Priority: ${priority}\n\n`;
+}
+
+function assertValidPin(name: string, version: string): void {
+  if (!isValidRejectedPackage(name.replaceAll('*', '')) || !isValidVersionPattern(version))
+    throw new Error(`this is not a valid pin for apt: ${toSingleLine(`${name} ${version}`, 100)}`);
 }
 
 /** Writes a pattern as a regular expression, because apt drops a final star before it matches the rest as a pattern. */

@@ -24,6 +24,7 @@ export async function simulateWithPins(
 ): Promise<QueryResult<PackageSet>> {
   const culprit = findEffectivePin(wanted, available.changes);
   if (culprit === undefined) return knownValue(available);
+  const { except, ...explanation } = culprit;
   let pins = wanted;
   for (let round = 1; ; round++) {
     const [allowed] = await runQueryList(hostShell, [pinnedUpgradeSimulationQuery('dist-upgrade', pins)]);
@@ -38,11 +39,13 @@ export async function simulateWithPins(
     const causes = allowed.value.changes.filter(({ name, from }) => from !== undefined && !harmlessNames.has(name));
     if (causes.length === 0 || round === maxRounds)
       return unknownValue(
-        `${hostShell.host.name}: without ${culprit.package} ${culprit.version}, apt would remove ${removals.join(', ')}; reject the updates that need this version too, or lift its rejection`,
+        except === undefined
+          ? `${hostShell.host.name}: without ${culprit.package} ${culprit.version}, apt would remove ${removals.join(', ')}; reject the updates that need this version too, or lift its rejection`
+          : `${hostShell.host.name}: with only the approved versions, apt would remove ${removals.join(', ')}; approve a new plan: proxroll approve`,
       );
     pins = [
       ...pins,
-      ...causes.map(({ name, to }) => ({ ...culprit, package: stripArchitecture(name), version: to, indirect: true as const })),
+      ...causes.map(({ name, to }) => ({ ...explanation, package: stripArchitecture(name), version: to, indirect: true as const })),
     ];
   }
 }

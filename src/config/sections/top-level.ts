@@ -18,6 +18,7 @@ import type { Rollback } from '../../model/run/rollback.ts';
 import type { KernelWaitPolicy } from '../../model/cluster/kernel-waits.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
+import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -164,7 +165,7 @@ export const keysSchema = z.strictObject({
   timer: enumKey(
     timerModes,
     'any-plan',
-    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the difference; with `on_repository_change: continue`, a change in the packages is accepted.',
+    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan, unless `on_repository_change` is `continue`. If the run would need a further restart, shutdown or machine, nothing starts and you are notified.',
   ),
   after_first_node: enumKey(
     ['continue', 'wait', 'wait-for-new-kernel'],
@@ -179,7 +180,7 @@ export const keysSchema = z.strictObject({
   on_repository_change: enumKey(
     ['pause', 'continue'],
     'pause',
-    'What to do when a repository has changed since the plan was made, so that a node would get different packages: `pause` and show the difference, or `continue` with the new ones and log them.',
+    'What to do when a repository has changed since the plan was made, so that a node would get different packages: `pause` and show the difference, or `continue` with the new ones and log them. With `pause`, a run that was approved for the timer keeps to the approved versions instead of pausing.',
   ),
   allow_removals: z
     .array(packagePatternSchema)
@@ -299,6 +300,8 @@ type WithRunPurpose = {
   readonly manualNode?: string;
   /** Which waits for new kernels apply. The engine sets this from the trigger of a run. */
   readonly kernelPolicy?: KernelWaitPolicy;
+  /** The only versions that may be installed. The engine sets this for a run under an approval. */
+  readonly approvedVersions?: ApprovedVersions;
   /** What `proxroll rollback` takes back. The engine sets this too. */
   readonly rollback?: Rollback;
   /** The named schedule whose settings have been applied. */

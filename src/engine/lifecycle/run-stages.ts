@@ -48,6 +48,7 @@ import { readTimeline } from '../journal/timeline.ts';
 import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
 import { getRunOutcome, wasTurnSkipped } from '../journal/outcome.ts';
 import { CancelRequestedError } from './control-requests.ts';
+import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -62,7 +63,9 @@ export async function runAllStages(
 ): Promise<void> {
   const { nodes, later } = context.runtime.stages;
   const isPlanned = context.state().plan !== undefined;
-  const needsFreshLists = isPlanned && wasPaused && shouldReplanWithNewPackages(context.state());
+  // A run that is limited to approved versions has to learn in a later window which of them it can still download.
+  const isLimited = context.runtime.config.approvedVersions !== undefined && context.state().paused?.code === 'window.closed';
+  const needsFreshLists = isPlanned && wasPaused && (isLimited || shouldReplanWithNewPackages(context.state()));
   // The hooks with `for: run` normally run before planning, so that they can power on machines that the plan should include. If the run
   // needs an approved plan, they run only after the plan has been found to match, because the approval also covers the hooks.
   const awaitsAdmission = !isPlanned && context.state().approved !== undefined;
@@ -76,6 +79,7 @@ export async function runAllStages(
   if (ready.status === 'rejected') throw ready.reason;
   if (refreshed.status === 'rejected') throw refreshed.reason;
   if (!isPlanned) await planRun(ready.value);
+  await warnOfUnavailableSecurityUpdates(context);
   if (awaitsAdmission) await runHooksBeforeRun(context);
   // The guests are left alone once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
   if (!hasAnyNodeTurnBegun(context)) {
@@ -85,6 +89,7 @@ export async function runAllStages(
   await nodes.execute(context, wasPaused);
   await replanMachinesInLaterWindow(context);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
+  await warnOfUnavailableSecurityUpdates(context);
   await throwIfCancelledWithSkippedTurn(context);
   // Leftover temporary changes are reverted once more, because a machine that was unreachable or failed to start may have recovered.
   await revertTemporaryChanges(
@@ -127,7 +132,7 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
   const { runtime } = context;
   const { only, approved, waves } = context.state();
   // The package lists are not refreshed for an approved plan, because it was made from fresh lists and newer ones could invalidate it.
-  if (isLimitedToNodes(runtime, only) || approved !== undefined) return;
+  if (isLimitedToNodes(runtime, only) || (approved !== undefined && !forceRefresh)) return;
   const planned = forceRefresh ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
   const steps =
     planned ??

@@ -32,6 +32,7 @@ import { readApprovedTargets } from '../planning/approval.ts';
 import { beginRun } from './begin-run.ts';
 import { resumeRun } from './resume-run.ts';
 import { isHandedOver } from './release-run.ts';
+import { withApprovedVersions } from '../planning/approved-versions.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -94,7 +95,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
       ? handOverRun(runtime, options, unfinished, unfinished.handover)
       : replaceRunWithRollback(runtime, options, replacing, unfinished);
   const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
-  const admitted = await withKernelPolicy(timed, trigger, unfinished);
+  const admitted = await withApprovedVersions(await withKernelPolicy(timed, trigger, unfinished), trigger, unfinished);
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');
   // A request left over from an earlier run must not affect this run. Any later one is meant for it.
   await clearControlRequest(store);

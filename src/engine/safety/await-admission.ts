@@ -28,6 +28,7 @@ import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from './time-left.ts';
 import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../steps/wait.ts';
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
+import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -153,8 +154,8 @@ async function observeWithPlan(
   const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];
   const plan = await buildFullPlan(runtime, cluster, only);
   // The web UI offers to start the newest full plan. A manual run's plan is not one, because it may use other options or another
-  // configuration file.
+  // configuration file. Nor is a plan that leaves out unapproved updates.
   const isFullPlan = trigger.kind === 'timer' && only.length === 0 && runtime.onlyStages === undefined && runtime.targets === undefined;
-  await savePlanByDigest(runtime.ports.store, plan, isFullPlan ? findings : undefined);
+  await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isLimitedByApproval(plan) ? findings : undefined);
   return { run, cluster, findings, plan };
 }

@@ -15,8 +15,8 @@ export interface PackageChange {
   readonly replacesRejected?: string;
 }
 
-/** Why a version is not installed although it is available. */
-export type WithholdingCause = 'rejected' | 'kernel-series' | 'lead-node';
+/** Why a version is not installed. An `unavailable` one was approved, but it or a version that it needs has left its repository. */
+export type WithholdingCause = 'rejected' | 'kernel-series' | 'lead-node' | 'not-approved' | 'unavailable';
 
 /** Versions that the package manager must not choose. */
 export interface WithheldVersion {
@@ -28,6 +28,8 @@ export interface WithheldVersion {
   readonly reason: string;
   /** True if the version only waits because it cannot be installed without another one that is withheld. */
   readonly indirect?: true;
+  /** The versions that this pin leaves alone, as `name=version` without an architecture. Other pins may still withhold them. */
+  readonly except?: readonly string[];
 }
 
 export interface WithheldUpdate extends PackageChange, Pick<WithheldVersion, 'cause' | 'reason' | 'indirect'> {

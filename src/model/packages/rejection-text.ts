@@ -7,11 +7,15 @@ import { describeKernelSeriesChange } from '../cluster/kernel-waits.ts';
 
 export const damagedRejectionsAdvice = `repair ${rejectionsPath}, or delete it and reject the versions again with proxroll reject`;
 
+const approvalRemedy = 'to install the current versions, approve a new plan: proxroll approve';
+
 /** How each cause is named, and what the user does to get the update anyway. */
 export const withholdingTexts: Readonly<Record<WithholdingCause, { readonly label: string; readonly remedy: string }>> = {
   rejected: { label: 'rejected', remedy: 'to see the rejections and lift one: proxroll reject' },
   'kernel-series': { label: 'new kernel series', remedy: 'to change the series now: proxroll run' },
   'lead-node': { label: 'waits for the lead node', remedy: 'to install the kernel without waiting: proxroll run --now' },
+  'not-approved': { label: 'not approved', remedy: approvalRemedy },
+  unavailable: { label: 'approved, but no longer available', remedy: approvalRemedy },
 };
 
 /** Returns a phrase such as `rejected: breaks passthrough`, for one update. */

@@ -44,7 +44,12 @@ export function findMatchingPin(
   pins: readonly WithheldVersion[],
   { name, to }: Pick<PackageChange, 'name' | 'to'>,
 ): WithheldVersion | undefined {
-  return pins.find((pin) => matchesPackageName(pin.package, name) && matchesPattern(pin.version, to));
+  return pins.find(
+    (pin) =>
+      matchesPackageName(pin.package, name) &&
+      matchesPattern(pin.version, to) &&
+      pin.except?.includes(`${stripArchitecture(name)}=${to}`) !== true,
+  );
 }
 
 /**
@@ -80,9 +85,12 @@ export function recordWithheldUpdates(allowed: PackageSet, available: PackageSet
  */
 export function findEffectivePin(pins: readonly WithheldVersion[], changes: readonly PackageChange[]): WithheldVersion | undefined {
   const direct = pins.filter(({ indirect }) => indirect !== true);
+  // The pin of an approval matches nearly everything, so the others are tried first.
+  const specific = direct.filter(({ except }) => except === undefined);
   return (
-    direct.find((pin) => changes.some((change) => findMatchingPin([pin], change) !== undefined)) ??
-    direct.find((pin) => changes.some(({ to }) => matchesPattern(pin.version, to))) ??
+    specific.find((pin) => changes.some((change) => findMatchingPin([pin], change) !== undefined)) ??
+    specific.find((pin) => changes.some(({ to }) => matchesPattern(pin.version, to))) ??
+    direct.find(({ except }) => except !== undefined) ??
     direct[0]
   );
 }

@@ -219,11 +219,22 @@ export function referenceMatchesPlan(reference: PlanDigestReference, plan: Plan)
   return reference.plan !== undefined && hashPlan(translateLegacyNodePlans(reference.plan, plan)) === hashPlan(plan);
 }
 
-/** Checks that two plans have the same machines in the same order, with the same steps and the same effect on guests. */
-export function plansDifferOnlyInPackages(before: Plan, after: Plan): boolean {
-  const hashWithoutUpdates = (plan: Plan) => hashFacts(listPlanFacts(plan).filter(({ followsUpdates }) => followsUpdates !== true));
-  return hashWithoutUpdates(translateLegacyNodePlans(before, after)) === hashWithoutUpdates(after);
+/**
+ * Lists what the second plan adds that is neither a package nor a reboot, such as the kernel that a node is set to boot, a canary, a device's
+ * firmware or an exporter's flags. Machines that the first plan lacks are left out.
+ *
+ * @param acceptsOtherUpdates - Leaves out what depends on the available updates.
+ */
+export function listChangedPlanDetails(before: Plan, after: Plan, acceptsOtherUpdates: boolean): readonly PlanDifference[] {
+  const machines = new Set([...before.nodePlans, ...(before.machines ?? [])].map(({ node }) => node));
+  const details = listPlanFacts(after).filter(
+    ({ about, data: [tag], followsUpdates }) =>
+      machines.has(about) && detailTags.includes(tag) && !(acceptsOtherUpdates && followsUpdates === true),
+  );
+  return listMissingFacts(details, listPlanFacts(before), 'new');
 }
+
+const detailTags: readonly unknown[] = ['kernel', 'canary', 'pin-kernel', 'reject', 'firmware', 'restart-over-ssh', 'exporter-flag'];
 
 export interface PlanDifference extends Pick<PlanFact, 'about' | 'what' | 'exactly'> {
   readonly change: 'gone' | 'new';

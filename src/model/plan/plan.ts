@@ -1,5 +1,6 @@
 /** A plan says what a run will do, and which machines it skips and why. It is plain data, so it can be printed, compared and journaled. */
-import type { PackageSet } from '../packages/package-set.ts';
+import { isLeftOutByApproval } from '../packages/approved-versions.ts';
+import type { PackageSet, WithheldUpdate } from '../packages/package-set.ts';
 import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../packages/rejection-text.ts';
@@ -199,6 +200,8 @@ export interface SkipReason {
   readonly upToDate?: true;
   /** True if the machine has updates, but gets none of them, for example because of `upgrade: security`. */
   readonly hasSkippedUpdates?: true;
+  /** The updates that the machine does not get because the run keeps to the versions of an approval. */
+  readonly leftByApproval?: readonly WithheldUpdate[];
   /** True if the guest or machine needs nothing but a restart, which proxroll may not perform. */
   readonly onlyNeedsRestart?: true;
   /** True if nothing remains but security fixes that are meant to wait for the machine's next restart. A run does not warn about that. */
@@ -230,7 +233,13 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade'):
     ...(skipped === undefined ? [] : [`to install skipped updates, add them to upgrade_also or set ${upgradeKey}: full`]),
     ...new Set(withheld.map(({ cause }) => withholdingTexts[cause].remedy)),
   ];
-  return { why: leftOut.join('; '), remedy: remedies.join('; '), hasSkippedUpdates: true };
+  const leftByApproval = withheld.filter(isLeftOutByApproval);
+  return {
+    why: leftOut.join('; '),
+    remedy: remedies.join('; '),
+    hasSkippedUpdates: true,
+    ...(leftByApproval.length === 0 ? {} : { leftByApproval }),
+  };
 }
 
 /** Lists the updates that are withheld or skipped on the machines that the plan does patch. */

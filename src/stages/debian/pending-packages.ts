@@ -1,5 +1,5 @@
 /** Reads what a planned upgrade would install now, with the rejections that exist now. */
-import { readPackageState, readPinnedSimulation } from '../../clients/apt/package-state.ts';
+import { readPackageState, readPinnedSimulation, type HostPackageState } from '../../clients/apt/package-state.ts';
 import { downgradeSimulationQuery, partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries } from '../../clients/core/query.ts';
@@ -11,6 +11,7 @@ import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-
 import { PauseError } from '../../model/run/pause.ts';
 import { damagedRejectionsAdvice } from '../../model/packages/rejection-text.ts';
 import type { InstalledVersions } from '../../clients/apt/dpkg.ts';
+import { addUnavailableUpdates, hasApprovalPin } from '../../model/packages/approved-versions.ts';
 
 /** @throws PauseError if the list of rejections is damaged. */
 export async function readPendingPackages(planned: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
@@ -24,7 +25,9 @@ export async function readPendingPackages(planned: PackageSet, shell: HostShell)
   if (!rejections.known) return rejections;
   const pins = updateWithheldVersions(planned, getRejectionScope(shell.host), rejections.value);
   if (pins.length === 0) return unpinned.pending;
-  const allowed = await readPinnedSimulation(shell, await readPackageState(shell), pins);
+  const state = await readPackageState(shell);
+  const allowed = await readPinnedSimulation(shell, state, pins);
+  if (hasApprovalPin(planned)) return mapQueryResult(allowed, (set) => markUnavailableUpdates(set, planned, state));
   if (chosen === undefined || !allowed.known) return allowed;
   // apt installs a version that is named on its command line in spite of any pin.
   const { pins: allPins = pins, withheld = [] } = allowed.value;
@@ -34,6 +37,13 @@ export async function readPendingPackages(planned: PackageSet, shell: HostShell)
   });
   const { pending } = await runQueries(shell, { pending: partialUpgradeSimulationQuery(stillChosen, allPins) });
   return mapQueryResult(pending, (set) => copyWithholding(set, allowed.value));
+}
+
+/** A planned package may also be missing because it is on hold or dpkg was interrupted. The upgrade reports and repairs those itself. */
+function markUnavailableUpdates(now: PackageSet, planned: PackageSet, { installed, aptHolds, dpkgAudit }: HostPackageState): PackageSet {
+  if (!installed.known || !aptHolds.known || !dpkgAudit.known || dpkgAudit.value !== '') return now;
+  const isHeld = planned.changes.some(({ name }) => aptHolds.value.includes(name));
+  return isHeld ? now : addUnavailableUpdates(now, planned, installed.value);
 }
 
 /**

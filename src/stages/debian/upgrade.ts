@@ -63,6 +63,7 @@ import { readPendingPackages } from './pending-packages.ts';
 import { readRejectionBaseline } from './rejected-installs.ts';
 import { replaceWithheldChanges } from '../../model/packages/withheld.ts';
 import { formatRunFileLocation } from '../../model/run/run-files.ts';
+import { recordUpdatesLeftByApproval } from '../../engine/planning/approved-versions.ts';
 
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
@@ -115,6 +116,7 @@ export const createAptUpgradeHandler = (
     assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
     const now = unwrapQueryResultOrThrow(pending);
     if (!isPackageSubset(now, set)) await admitChangedPackages(step, now, context);
+    await recordUpdatesLeftByApproval(node, now, context);
     // This is the last moment at which apt knows what the updates fix. A restart that is certain activates every fix.
     if (!isRestartCertain(node, context)) await learnSecurityFixes(shell, now, context.runtime.ports);
     const again = listPackagesToReinstall(unfinished, { ...set, changes: replaceWithheldChanges(set.changes, now) });

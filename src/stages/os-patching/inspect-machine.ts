@@ -80,6 +80,7 @@ import { continueKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { listSeriesPins } from '../../gates/kernel-series.ts';
 import { addKernelSeriesChange } from '../../model/cluster/kernel-waits.ts';
 import { readKernelSeriesChange } from './kernel-series.ts';
+import { limitToApprovedVersions } from '../../clients/apt/approved-updates.ts';
 
 export type MachineInspection =
   /** The machine can be patched. The `restart` field lists the reasons why the machine already needs a restart. */
@@ -390,10 +391,11 @@ async function queryMachine(host: Host, rejections: readonly Rejection[], { port
   const available = results.pending.known
     ? await simulateWithPins(hostShell, results.pending.value, listPins(results.pending.value))
     : results.pending;
+  const selected = addKernelSeriesChange(await selectAptUpgrades(hostShell, available, config, ports), series);
   return {
     ...results,
     available,
-    pending: addKernelSeriesChange(await selectAptUpgrades(hostShell, available, config, ports), series),
+    pending: await limitToApprovedVersions(hostShell, selected, config.approvedVersions?.get(host.name)),
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
   };

@@ -47,12 +47,13 @@ test('lists and defers work that was added after the approval', async () => {
   const service = await cluster();
   await approved(service);
   publishPackages(service.world.node('pve3'), [anotherPackage]);
-  assert.equal(await service.runs(), Exit.blocked);
-  assert.equal(isPatched(service), false);
-  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
+  const listPending = () => service.world.nodes.flatMap(({ apt }) => apt.pending.map(({ name }) => name));
+  await service.runs();
+  assert.deepEqual(listPending(), ['nano']);
+  assert.match(toSingleLine(service.log), /pve3: not approved: nano 8\.4-2/);
   await approved(service);
   await service.runs();
-  assert.equal(isPatched(service), true);
+  assert.deepEqual(listPending(), []);
 });
 
 test('on_repository_change: continue accepts other packages', async () => {
@@ -72,7 +73,7 @@ test('on_repository_change: continue refuses a reboot that was not approved', as
   apt.unseen.push(...pending);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*new: pve3: steps: [^;]*reboot/);
+  assert.match(toSingleLine(service.log), /has changed since plan \w+ was approved.*pve3: is rebooted/);
 });
 
 test('uses an approval for one run only, wherever that run was killed while consuming it', async () => {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
-import { publishPackages } from '../../../sim/packages/apt.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
@@ -116,11 +115,11 @@ test('highlights what has changed since the approval', async () => {
   const { service, look } = await cluster('timer: approved-plans\n');
   const { out } = await service.calls(['plan']);
   await service.calls(['approve', /--plan (\w+)/.exec(out)?.[1] ?? '']);
-  publishPackages(service.world.node('pve3'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
+  service.world.addGuest(210, { kind: 'lxc', name: 'scratch', on: 'pve3' });
   const { messages } = await look();
   assert.match(
     text(messages),
-    /^plan changed, new approval needed before Mon 04:00.*\n.*approved by alice on .*new: pve3: nano from 8\.4-1 to 8\.4-2/,
+    /^plan changed, new approval needed before Mon 04:00.*\n.*approved by alice on .*pve3: restarts ct 210 \(scratch\)/,
   );
   assert.equal(messages[0]?.severity, 'warning');
 });

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   describePlanDifferences,
-  plansDifferOnlyInPackages,
   referenceMatchesPlan,
   diffPlans,
   computePlanDigest,
@@ -20,6 +19,10 @@ import {
   buildPackageSet,
   buildTestPlan,
 } from '../../plan-builders.ts';
+import { listUnapprovedWork } from '../../../src/gates/approval-coverage.ts';
+
+const isCoveredWithOtherUpdates = (approved: Plan, plan: Plan) =>
+  listUnapprovedWork(approved, plan, { on_repository_change: 'continue' }).length === 0;
 
 const GiB = 1024 ** 3;
 const db = { vmid: 102, title: 'vm 102 (db)', method: 'live-migration', memoryBytes: 8 * GiB } as const;
@@ -124,34 +127,34 @@ const variant = (node: Partial<NodePlan> = {}, machine: Partial<MachinePlan> = {
     ...more,
   });
 
-const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
+const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'the digest only' | 'what is approved'][] = [
   ['the time of the plan', variant({}, {}, { takenAtMs: 1 }), 'nothing'],
   ['the reason why a machine is skipped', variant({}, {}, { skippedMachines: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
   ['the target of a guest', variant({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve1', bytes: 1 }] }), 'nothing'],
-  ['a package of a node', variant({ set: buildPackageSet({ changes: [kernel] }) }), 'packages only'],
-  ['a removal on a node', variant({ set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
-  ['a package that is kept back', variant({ set: buildPackageSet({ keptBack: ['libc6'] }) }), 'packages only'],
+  ['a package of a node', variant({ set: buildPackageSet({ changes: [kernel] }) }), 'the digest only'],
+  ['a removal on a node', variant({ set: buildPackageSet({ removals: ['libold1'] }) }), 'the digest only'],
+  ['a package that is kept back', variant({ set: buildPackageSet({ keptBack: ['libc6'] }) }), 'the digest only'],
   ['the description of what a guest gets', variant({}, { plannedWork: ['one package'] }), 'nothing'],
-  ['an expected reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
-  ['a package of a guest', variant({}, { set: buildPackageSet({ changes: [kernel] }), plannedWork: ['2 packages'] }), 'packages only'],
-  ['a removal in a guest', variant({}, { set: buildPackageSet({ removals: ['libold1'] }) }), 'packages only'],
-  ['a reboot of a node', variant({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }), 'more than packages'],
+  ['an expected reboot', variant({ rebootReasons: ['libc6'] }), 'the digest only'],
+  ['a package of a guest', variant({}, { set: buildPackageSet({ changes: [kernel] }), plannedWork: ['2 packages'] }), 'the digest only'],
+  ['a removal in a guest', variant({}, { set: buildPackageSet({ removals: ['libold1'] }) }), 'the digest only'],
+  ['a reboot of a node', variant({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] }), 'what is approved'],
   [
     'a restart of a guest',
     variant({}, { steps: [buildMachineStep('guests:upgrade'), buildMachineStep('guests:restart')] }),
-    'more than packages',
+    'what is approved',
   ],
-  ['a drain', variant({ drained: true }), 'more than packages'],
-  ['a shutdown instead of a migration', variant({ guests: [{ ...db, method: 'shutdown' }] }), 'more than packages'],
-  ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
-  ['another node', variant({ node: 'pve1' }), 'more than packages'],
-  ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'more than packages'],
-  ['a machine that is no longer skipped', variant({}, {}, { skippedMachines: [] }), 'more than packages'],
+  ['a drain', variant({ drained: true }), 'the digest only'],
+  ['a shutdown instead of a migration', variant({ guests: [{ ...db, method: 'shutdown' }] }), 'what is approved'],
+  ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'the digest only'],
+  ['another node', variant({ node: 'pve1' }), 'what is approved'],
+  ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'what is approved'],
+  ['a machine that is no longer skipped', variant({}, {}, { skippedMachines: [] }), 'the digest only'],
 ];
 for (const [change, plan, result] of variants)
   test(`counts ${change} as a difference in ${result}`, () => {
     assert.equal(computePlanDigest(plan) === computePlanDigest(variant()), result === 'nothing');
-    assert.equal(plansDifferOnlyInPackages(variant(), plan), result !== 'more than packages');
+    assert.equal(isCoveredWithOtherUpdates(variant(), plan), result !== 'what is approved');
   });
 
 const withMachine = (machine: MachinePlan) => buildTestPlan({ machines: [machine] });
@@ -161,28 +164,28 @@ const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1
 const certificate = (kind: 'issue' | 'prove', gets: string) =>
   withMachine(buildTestMachinePlan({ node: 'web', steps: [buildMachineStep(`certificates:${kind}`)], plannedWork: [gets] }));
 
-const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
+const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'the digest only' | 'what is approved'][] = [
   ['the wording of a reboot reason', withReboot({}), withReboot({}, 'libc6 was upgraded'), 'nothing'],
-  ['another kernel to boot', withReboot({ expectedKernel: '6.14' }), withReboot({ expectedKernel: '6.17' }), 'packages only'],
-  ['another reboot method', withReboot({ by: 'soft' }), withReboot({ by: 'quick' }), 'more than packages'],
-  ['another firmware to install', firmware, withMachine(devicePlan({ version: '7.3', installedVersion: '7.1' })), 'packages only'],
-  ['another installed firmware', firmware, withMachine(devicePlan({ version: '7.2', installedVersion: '7.0' })), 'packages only'],
+  ['another kernel to boot', withReboot({ expectedKernel: '6.14' }), withReboot({ expectedKernel: '6.17' }), 'the digest only'],
+  ['another reboot method', withReboot({ by: 'soft' }), withReboot({ by: 'quick' }), 'the digest only'],
+  ['another firmware to install', firmware, withMachine(devicePlan({ version: '7.3', installedVersion: '7.1' })), 'the digest only'],
+  ['another installed firmware', firmware, withMachine(devicePlan({ version: '7.2', installedVersion: '7.0' })), 'the digest only'],
   [
     'a firmware version that 0.3.0 stored in words',
     withMachine(devicePlan({ version: '7.2' }, { plannedWork: ['firmware 7.2 instead of 7.1, with a restart'] })),
     firmware,
     'nothing',
   ],
-  ['a restart over SSH', withMachine(devicePlan({})), withMachine(devicePlan({ isAway: true })), 'more than packages'],
+  ['a restart over SSH', withMachine(devicePlan({})), withMachine(devicePlan({ isAway: true })), 'what is approved'],
   ['the days that a certificate has left', certificate('issue', 'expires in 3 days'), certificate('issue', 'expires in 2 days'), 'nothing'],
-  ['a renewal instead of a reload', certificate('prove', ''), certificate('issue', ''), 'more than packages'],
+  ['a renewal instead of a reload', certificate('prove', ''), certificate('issue', ''), 'what is approved'],
   ['the order of exporter flags', withMachine(exporterPlan({ a: '1', b: '2' })), withMachine(exporterPlan({ b: '2', a: '1' })), 'nothing'],
-  ['an exporter flag', withMachine(exporterPlan({ a: '1' })), withMachine(exporterPlan({ a: '2' })), 'more than packages'],
+  ['an exporter flag', withMachine(exporterPlan({ a: '1' })), withMachine(exporterPlan({ a: '2' })), 'what is approved'],
 ];
 for (const [change, before, after, result] of pairs)
   test(`counts ${change} as a difference in ${result}`, () => {
     assert.equal(computePlanDigest(before) === computePlanDigest(after), result === 'nothing');
-    assert.equal(plansDifferOnlyInPackages(before, after), result !== 'more than packages');
+    assert.equal(isCoveredWithOtherUpdates(before, after), result !== 'what is approved');
   });
 
 test('matches a plan by its digest, or by the plan that an earlier release saved under another digest', () => {
@@ -212,7 +215,7 @@ test('treats a plan that shuts down another guest for a machine as a different p
   const [before, after] = [withDependants([101]), withDependants([101, 102])];
   assert.deepEqual(diffPlans(before, after), [{ about: 'nas', what: 'shuts down vm 102 (db)', change: 'new' }]);
   assert.equal(referenceMatchesPlan({ digest: computePlanDigest(before), plan: before }, after), false);
-  assert.equal(plansDifferOnlyInPackages(before, after), false);
+  assert.equal(isCoveredWithOtherUpdates(before, after), false);
 });
 
 test('computes the same digest for any order of the guests that are shut down for a machine', () => {
@@ -234,7 +237,7 @@ test('accepts a machine without steps', () => {
 });
 
 test('treats a plan without machines like one with an empty list of them', () => {
-  assert.equal(plansDifferOnlyInPackages(buildTestPlan(), buildTestPlan({ machines: [] })), true);
+  assert.equal(isCoveredWithOtherUpdates(buildTestPlan(), buildTestPlan({ machines: [] })), true);
 });
 
 test('describes up to five differences and counts the rest', () => {
@@ -299,7 +302,7 @@ test('counts hooks, Ceph restarts and update commands as facts of a plan', () =>
     'gone: hook pool: around pve2; before: /bin/a',
     'new: hook pool: around pve2; before: /bin/b',
   ]);
-  assert.equal(plansDifferOnlyInPackages(withHook('/bin/a'), withHook('/bin/a', 'pve3')), false);
+  assert.equal(isCoveredWithOtherUpdates(withHook('/bin/a'), withHook('/bin/a', 'pve3')), false);
   assert.deepEqual(describe(withCephRestart('1'), withCephRestart('2')), [
     'gone: pve2: restarts the Ceph daemon osd.1',
     'new: pve2: restarts the Ceph daemon osd.2',
@@ -332,7 +335,7 @@ const withholding = (cause: WithholdingCause, more: { to?: string; reason?: stri
 const withAfterHook = (...after: readonly string[]) => buildTestPlan({ hooks: [{ name: 'pool', after, subjects: ['pve2'] }] });
 
 /** `on_repository_change: continue` accepts a change of the packages only. */
-const changedPlans: readonly [change: string, before: Plan, after: Plan, isPackagesOnly: boolean, differences: readonly string[]][] = [
+const changedPlans: readonly [change: string, before: Plan, after: Plan, isCovered: boolean, differences: readonly string[]][] = [
   [
     'another canary',
     withNode({ steps: [canaryStep(900)] }),
@@ -403,11 +406,11 @@ const changedPlans: readonly [change: string, before: Plan, after: Plan, isPacka
     ['gone: hook pool: around pve2; after: /bin/a', 'new: hook pool: around pve2; after: /bin/b'],
   ],
 ];
-for (const [change, before, after, isPackagesOnly, differences] of changedPlans)
+for (const [change, before, after, isCovered, differences] of changedPlans)
   test(`changes the digest for ${change}, and names the difference`, () => {
     assert.notEqual(computePlanDigest(after), computePlanDigest(before));
     assert.equal(referenceMatchesPlan({ digest: computePlanDigest(before), plan: before }, after), false);
-    assert.equal(plansDifferOnlyInPackages(before, after), isPackagesOnly);
+    assert.equal(isCoveredWithOtherUpdates(before, after), isCovered);
     assert.deepEqual(describe(before, after), differences);
   });
 
@@ -459,7 +462,7 @@ test('the digest covers a possible restart, but not its causes', () => {
   assert.deepEqual(diffPlans(quiet, mayRestart), [
     { about: 'ct 201 (dns)', change: 'new', what: 'may restart (if old code of libssl3t64 is still in use after the upgrade)' },
   ]);
-  assert.equal(plansDifferOnlyInPackages(quiet, mayRestart), true);
+  assert.equal(isCoveredWithOtherUpdates(quiet, mayRestart), true);
 });
 
 test('a reference matches a plan with other possible restarts, but allows only its own', () => {

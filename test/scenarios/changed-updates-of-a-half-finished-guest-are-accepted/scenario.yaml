@@ -1,8 +1,7 @@
 intent: A guest whose updates changed in the middle of its turn must get them once they are accepted
 world: three-nodes
 due: []
-trigger: timer
-approved: stored
+approved: shown
 guests:
   120:
     name: shop

@@ -6,7 +6,7 @@ approved: stored
 config: { timer: approved-plans }
 do:
   - { when: run began, kill: agent, restart-after: 60s }
-  - { when: run began, guest: 130, appears-on: pve2 }
+  - { when: run began, guest: 130, appears-on: pve2, kind: lxc }
 expect:
   run: blocked
   nodes: { pve2: { reboots: 0 } }

@@ -4,10 +4,11 @@ import { listChangedSettings } from '../../../src/config/format.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import { chooseEarlyGuestPatchMode } from '../../../src/engine/machines/before-nodes.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
-import { computePlanDigest, plansDifferOnlyInPackages } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import { planMachinePatching, type MachinePlanInput } from '../../../src/stages/os-patching/plan-machine.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders.ts';
+import { listUnapprovedWork } from '../../../src/gates/approval-coverage.ts';
 
 function planMachine(update: string, input: Partial<MachinePlanInput> = {}, name = 'wiki') {
   const machine = { title: name, name, settings: { snapshot: true, checks: [], update } };
@@ -35,7 +36,7 @@ test('shows the command without its secrets, and says that its effect is unknown
 test('needs a new approval if any part of the command changes, even one that is not shown', () => {
   const [one, other] = [toPlan(`${'x'.repeat(200)} 1`), toPlan(`${'x'.repeat(200)} 2`)];
   assert.notEqual(computePlanDigest(one), computePlanDigest(other));
-  assert.equal(plansDifferOnlyInPackages(one, other), false);
+  assert.match(listUnapprovedWork(one, other, { on_repository_change: 'continue' }).join(), /^wiki: runs the update command x/);
 });
 
 test('restarts and verifies the first of several guests with the same command before the others get it', () => {

@@ -29,6 +29,7 @@ import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems
 import { decideGuestRollback } from '../rollback/rollback-facts.ts';
 import { defineMachineStep } from './define-step.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../model/packages/approved-versions.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -81,14 +82,19 @@ function findNonAptSystem({ packageManager }: MachineStep): NonAptDistribution |
   return nonAptDistributions.find(({ tool }) => tool === packageManager);
 }
 
-/** Returns the pins that an upgrade would get now. They include the updates for which apt would otherwise remove a rejected package. */
+/** Returns the pins that apply to the command now. They include the updates for which apt would otherwise remove a rejected package. */
 async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {
   if (findNonAptSystem(step) !== undefined) return [];
   const shell = getHostShell(context, step.node);
   const planned = context.state().plan?.machines?.find(({ node }) => node === step.node)?.set ?? emptyPackageSet;
-  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(planned, shell));
+  // The plan has no set for a machine that had no updates.
+  const lacksPin = context.runtime.config.approvedVersions !== undefined && !hasApprovalPin(planned);
+  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(lacksPin ? pinToOwnChanges(planned) : planned, shell));
   if (pins.length === 0) return [];
-  return unwrapQueryResultOrThrow(await readPinnedSimulation(shell, await readPackageState(shell), pins)).pins ?? pins;
+  return listUpdateCommandPins({
+    pins,
+    ...unwrapQueryResultOrThrow(await readPinnedSimulation(shell, await readPackageState(shell), pins)),
+  });
 }
 
 /** dnf and apk take no pins, and a command can get around those of apt, for example by naming a version or through `sudo`. */

@@ -91,6 +91,7 @@ import { addKernelSeriesChange } from '../../../model/cluster/kernel-waits.ts';
 import { readKernelPinAge } from './kernel-pin-age.ts';
 import type { KernelWaits } from './kernel-waits.ts';
 import { getNodeSettings } from '../../../config/node-settings.ts';
+import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -325,7 +326,8 @@ async function readSelectedUpgrades(
     selected.known && rebootsNodeForFixes(config, target.host.name)
       ? knownValue((await learnSecurityFixes(target, selected.value, ports, planningRetryAfterMs)).set)
       : selected;
-  const pending = addKernelSeriesChange(marked, waits.value.series);
+  const approved = config.approvedVersions?.get(target.host.name);
+  const pending = await limitToApprovedVersions(target, addKernelSeriesChange(marked, waits.value.series), approved);
   const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
   if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
   const [fetchBytes] = await runQueryList(target, [upgradeDownloadSizeQuery(pending.value)]);

@@ -4,7 +4,7 @@ import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import type { PackageSet } from '../../../model/packages/package-set.ts';
+import { emptyPackageSet, getPackageSpec, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { type Step, buildNodeStepId } from '../../../model/plan/step.ts';
 import { listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
@@ -56,6 +56,7 @@ import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanar
 import { getInstalledPackages, withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
+import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/planning/approved-versions.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -129,7 +130,15 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
 /** A node can wait a week between its upgrade and its reboot. It does not get the updates that have appeared meanwhile. */
 function describeNewerUpdates(node: string, context: RunContext): readonly string[] {
   const { host } = getNodeOrThrow(context.getClusterState(), node);
-  const names = host.answered && host.facts.pending.known ? host.facts.pending.value.changes.map(({ name }) => name) : [];
+  const { changes, withheld = [] } = host.answered && host.facts.pending.known ? host.facts.pending.value : emptyPackageSet;
+  // The run's report already names the unapproved updates that its plan knows.
+  const reported =
+    context
+      .state()
+      .plan?.nodePlans.find((nodePlan) => nodePlan.node === node)
+      ?.set.withheld?.map(getPackageSpec) ?? [];
+  const unapproved = withheld.filter((update) => update.cause === 'not-approved' && !reported.includes(getPackageSpec(update)));
+  const names = [...changes, ...unapproved].map(({ name }) => name);
   if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
   return [`updates have appeared since its upgrade (${formatShortList(names)}); next: proxroll run`];
 }
@@ -232,6 +241,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
       await recordPartialUpgrade(node, context);
       await reportRejectedPartialInstalls(buildNodeStepId(node, 'upgrade'), context);
     }
+    await warnOfUnavailableSecurityUpdatesOn(node, planned.reason.leftByApproval ?? [], context);
     const rejected = listRejectedInstallNotes(node, context.state());
     const isUpToDate = isSkippedAsUpToDate(planned.reason);
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;

@@ -19,6 +19,7 @@ import {
 } from '../check-context.ts';
 import type { RejectionList } from '../../../../model/packages/rejection.ts';
 import { damagedRejectionsAdvice } from '../../../../model/packages/rejection-text.ts';
+import { isLeftOutByApproval } from '../../../../model/packages/approved-versions.ts';
 
 export const checkPendingPackages: PreflightCheck = ({ cluster, hosts, scope, config }) =>
   cluster.rejections?.known === false
@@ -74,7 +75,7 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFi
 
 /** A node takes an older version if the newest is withheld from it, which says nothing about its repositories. */
 function listNewestVersions({ changes, withheld = [] }: PackageSet): readonly PackageChange[] {
-  return changes.map((change) => withheld.find(({ name }) => name === change.name) ?? change);
+  return changes.map((change) => withheld.find((update) => update.name === change.name && !isLeftOutByApproval(update)) ?? change);
 }
 
 function checkRemovals({ node, facts }: ReachableNode, set: PackageSet, allowed: readonly string[]): readonly FindingWithoutCheckName[] {

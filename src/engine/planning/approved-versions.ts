@@ -1,0 +1,87 @@
+/** Limits an approved run to the versions of its plan, and reports the approved updates that it can no longer install. */
+import { getOriginalRunTrigger, triggerRequiresPlanApproval, type RunTrigger, type UnfinishedRun } from '../../gates/admission.ts';
+import {
+  addWithheldUpdates,
+  hasApprovalPin,
+  listUnavailableUpdates,
+  updateLeftOutUpdates,
+  type ApprovedVersions,
+} from '../../model/packages/approved-versions.ts';
+import { emptyPackageSet, isSecurityUpdate, type PackageSet, type WithheldUpdate } from '../../model/packages/package-set.ts';
+import { withholdingTexts } from '../../model/packages/rejection-text.ts';
+import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import { replacePackageSet } from '../../model/plan/revise-plan.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import type { RunContext } from '../run-context.ts';
+import type { Runtime } from '../runtime.ts';
+import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
+import { readApprovedPlan } from './approval.ts';
+import { getAppliedScheduleName } from '../../config/schedules.ts';
+
+/**
+ * Returns a copy of the runtime that plans only approved versions, if this trigger needs an approval and has one.
+ *
+ * @param run - The run that is resumed. Once it has a plan, it has used up its approval, and that plan says what was approved.
+ */
+export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger, run?: UnfinishedRun): Promise<Runtime> {
+  if (runtime.config.on_repository_change === 'continue') return runtime;
+  const plan = await findApprovedPlan(runtime, trigger, run);
+  return plan === undefined ? runtime : { ...runtime, config: { ...runtime.config, approvedVersions: listApprovedVersions(plan) } };
+}
+
+async function findApprovedPlan(
+  { config, ports }: Runtime,
+  trigger: RunTrigger,
+  run: UnfinishedRun | undefined,
+): Promise<Plan | undefined> {
+  if (run?.plan === undefined)
+    return triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, run), config)
+      ? (await readApprovedPlan(ports.store, getAppliedScheduleName(config)))?.plan
+      : undefined;
+  const { nodePlans, machines = [] } = run.plan;
+  // The plans of 0.5.0 and earlier have no approval pins.
+  const wasApproved = run.trigger === 'timer' && run.approved !== undefined;
+  return wasApproved || [...nodePlans, ...machines].some(({ set }) => set !== undefined && hasApprovalPin(set)) ? run.plan : undefined;
+}
+
+/** A machine that the plan does not know is not limited, so that the admission gate sees it as a further machine. */
+function listApprovedVersions({ nodePlans, machines = [], skippedMachines }: Plan): ApprovedVersions {
+  return new Map<string, PackageSet>([
+    ...skippedMachines.map(({ subject, leftByApproval = [] }) => [subject, addWithheldUpdates(emptyPackageSet, leftByApproval)] as const),
+    ...[...nodePlans, ...machines].map(({ node, set = emptyPackageSet }) => [node, set] as const),
+  ]);
+}
+
+/**
+ * Adds to the run's plan what the approval leaves out on a machine, as far as that has changed since the machine was planned.
+ *
+ * @param now - What the machine would get now.
+ */
+export async function recordUpdatesLeftByApproval(machine: string, now: PackageSet, context: RunContext): Promise<void> {
+  if (!hasApprovalPin(now)) return;
+  const plan = getAdmittedPlan(context);
+  const { set = emptyPackageSet } = [...plan.nodePlans, ...(plan.machines ?? [])].find(({ node }) => node === machine) ?? {};
+  const revised = updateLeftOutUpdates(set, now);
+  if (revised !== set) await admitRevisedPlan(replacePackageSet(plan, machine, revised), context);
+}
+
+/** Warns of each machine in the run's plan that does not get an approved security update. */
+export async function warnOfUnavailableSecurityUpdates(context: RunContext): Promise<void> {
+  for (const { subject, withheld } of listUpdatesLeftByApproval(getAdmittedPlan(context)))
+    await warnOfUnavailableSecurityUpdatesOn(subject, withheld, context);
+}
+
+/** A resumed run does not repeat the warning. */
+export async function warnOfUnavailableSecurityUpdatesOn(
+  subject: string,
+  withheld: readonly WithheldUpdate[],
+  context: RunContext,
+): Promise<void> {
+  const names = listUnavailableUpdates({ withheld })
+    .filter(isSecurityUpdate)
+    .map(({ name, to }) => `${name} ${to}`);
+  const headline = `an approved security update can no longer be installed: ${formatShortList(names)}`;
+  if (names.length === 0 || context.state().warnings.some((old) => old.subject === subject && old.headline === headline)) return;
+  await context.record({ type: 'warned', subject, headline, advice: withholdingTexts.unavailable.remedy });
+}
