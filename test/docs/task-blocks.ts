@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { readRepositoryFile } from '../../docs/existing-files.ts';
 
-export type Block = { readonly kind: 'config'; readonly text: string } | { readonly kind: 'commands'; readonly lines: readonly string[] };
+export type Block =
+  | { readonly kind: 'config' | 'script'; readonly text: string }
+  | { readonly kind: 'commands'; readonly lines: readonly string[] };
 
 /** Maps the title of each task to its configurations and its groups of commands, in the order of the page. */
 export function readTasks(): ReadonlyMap<string, readonly Block[]> {
@@ -20,6 +22,7 @@ function listBlocks(section: string): readonly Block[] {
           .split('\n')
           .map((line) => line.replace(/ +# .*/, '').trim()),
       };
+    if (language === 'sh') return { kind: 'script', text };
     assert.equal(language, 'yaml');
     return { kind: 'config', text };
   });

@@ -9,6 +9,7 @@ import type { World } from '../../sim/world/world.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
 import type { Site } from '../sites/sites.ts';
+import { runRemoteScript } from './remote-script.ts';
 import type { Block } from './task-blocks.ts';
 
 interface CommandOutcome {
@@ -25,6 +26,8 @@ const rootPublicKey = 'ssh-rsa AAAA root@pve1\n';
 export class TaskReader {
   /** The files that the commands have written on the node that runs proxroll. */
   readonly files = new Map<string, { text: string; mode: number }>();
+  /** The values that the reader types in place of words such as `DIGEST`. */
+  readonly placeholders = new Map<string, string>();
   isTimerOn = false;
   readonly #site: Site;
   readonly #blocks: readonly Block[];
@@ -70,6 +73,7 @@ export class TaskReader {
     const block = this.#blocks[number - 1] ?? assert.fail(`the task has no block ${number}`);
     this.#followed.add(block);
     if (block.kind === 'config') return [await this.appendConfig(block.text)];
+    if (block.kind !== 'commands') return [await this.#runScript(block.text, exits[0] ?? 0)];
     const texts: string[] = [];
     for (const [index, line] of block.lines.entries()) texts.push(await this.type(line, exits[index]));
     return texts;
@@ -102,11 +106,21 @@ export class TaskReader {
     return text.replaceAll(/\s+/g, ' ').trim();
   }
 
+  async #runScript(script: string, expectedExit: number): Promise<string> {
+    const { exit, out } = await runRemoteScript(script, await this.open(), this.#site.ownNode);
+    assert.equal(exit, expectedExit, out);
+    return out.replaceAll(/\s+/g, ' ').trim();
+  }
+
   async #runProxroll(line: string, isScript: boolean): Promise<CommandOutcome> {
     const program = await this.open();
     const screen = new FakeTerminal({ columns: 100, isTerminal: false });
     const person = { out: screen, err: screen, prompt: () => Promise.resolve('y') };
-    const { exit, out } = await program.calls(line.split(' ').slice(1), isScript ? undefined : person);
+    const argv = line
+      .split(' ')
+      .slice(1)
+      .map((word) => this.placeholders.get(word) ?? word);
+    const { exit, out } = await program.calls(argv, isScript ? undefined : person);
     await program.ends();
     return { exit, text: isScript ? out : screen.written };
   }

@@ -370,23 +370,69 @@ testTask('Log in as a user other than root', {
   },
 });
 
+/** Follows the task up to the approval, and returns the digest. */
+async function approveWithTicket(reader: TaskReader): Promise<string> {
+  await reader.follow(1);
+  await reader.follow(2);
+  const [digest = assert.fail('the plan names no digest')] = /\b[0-9a-f]{12}\b/.exec(reader.files.get('plan.txt')?.text ?? '') ?? [];
+  (await reader.open()).caller = 'maria';
+  reader.placeholders.set('DIGEST', digest);
+  await reader.follow(3);
+  return digest;
+}
+
+async function letTimerFire(reader: TaskReader): Promise<number> {
+  const program = await reader.open();
+  program.startedByTimer = true;
+  return program.runs().finally(() => (program.startedByTimer = false));
+}
+
+testTask('Make a change with a ticket', {
+  site: 'two-nodes',
+  async asWritten(start) {
+    const reader = start({ due: ['pve2'] });
+    const digest = await approveWithTicket(reader);
+    assert.equal(await letTimerFire(reader), 0);
+    assert.equal(reader.world.node('pve2').runningKernel, newKernel);
+    const [, history = ''] = await reader.follow(4);
+    assert.match(
+      String((await reader.open()).written.get('CHG-1042.html')),
+      new RegExp(`Plan ${digest} approved [\\d :-]+ by maria, reason: CHG-1042<`),
+    );
+    assert.match(history, / finished .*; approved by maria, reason: CHG-1042$/);
+  },
+  failures: {
+    async 'when another reboot has become due'(start) {
+      const reader = start({ due: ['pve2'] });
+      await approveWithTicket(reader);
+      reader.world.node('pve1').files.set('/run/reboot-required', '');
+      assert.equal(await letTimerFire(reader), 3);
+      assert.deepEqual(listKernels(reader.world), [oldKernel, oldKernel]);
+      assert.match(await reader.type('proxroll status'), /changed since plan \w+ was approved/);
+    },
+  },
+});
+
 testTask('Use the result in a script', {
   site: 'two-nodes',
   skip: skipUnlessInstalled('jq'),
   async asWritten(start) {
-    const reader = start({ due: ['pve2'] });
-    const [, summary] = await reader.follow(1);
-    assert.equal(summary, 'finished pve2: done vm 102 (files): done ct 110 (intranet): done quorum: done pve1: up-to-date');
-    assert.equal(reader.world.node('pve2').runningKernel, newKernel);
-    assert.deepEqual(await reader.follow(2), ['finished']);
+    const reader = start({ due: ['pve1'] });
+    assert.deepEqual(await reader.follow(1), [
+      'finished changed: true pve1: done vm 102 (files): done ct 110 (intranet): done quorum: done pve2: up-to-date',
+    ]);
+    assert.equal(reader.world.node('pve1').runningKernel, newKernel);
+    assert.match((await reader.follow(1))[0] ?? '', /^finished changed: false /);
+    assert.equal(await reader.type('proxroll drain pve2 --if-needed --json | jq -r .changed'), 'true');
+    assert.deepEqual(await reader.follow(2), ['false', 'true']);
   },
   failures: {
     async 'when a guest fails'(start) {
       const reader = start({ due: [], systems: { 110: { failing: ['libexpat1'] } } });
-      assert.match((await reader.follow(1, [6]))[1] ?? '', /^incomplete .*ct 110 \(intranet\): failed/);
+      assert.match((await reader.follow(1, [1]))[0] ?? '', /^incomplete changed: true .*ct 110 \(intranet\): failed/);
     },
     async 'when the run is blocked'(start) {
-      assert.equal((await start({ nodes: { pve2: { login: 'refused' } } }).follow(1, [3]))[1], 'blocked');
+      assert.deepEqual(await start({ nodes: { pve2: { login: 'refused' } } }).follow(1, [1]), ['blocked changed: false']);
     },
   },
 });

@@ -5,6 +5,7 @@ import { formatLastRunStartAttempt } from '../../report/status/last-start.ts';
 import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
 import { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { formatInventorySummary } from '../../report/updates/overview.ts';
+import { waitForServiceAfterReboot } from '../await-resume.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { getFinishedRunExitCode } from '../run-outcome.ts';
@@ -25,7 +26,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
     .action(async ({ follow: shouldFollow, json }: { follow?: true; json?: true }) => {
       const { out, clock } = session.environment;
       const actions = await session.connectForRecords();
-      const isServiceActive = await actions.isServiceActive();
+      const isServiceActive = await (shouldFollow ? waitForServiceAfterReboot(session, actions) : actions.isServiceActive());
       if (shouldFollow && isServiceActive) {
         session.exit = await showRunProgressUntilEnd(session, actions, json ? session.environment.err : out, json === true);
         return;
