@@ -11,6 +11,8 @@ function getValueKind(name: string): 'run' | 'node' | 'plan' | 'target' | 'file'
   return name === 'file' ? 'file' : undefined;
 }
 
+const listSchedulesCommand = String.raw`proxroll config show 2>/dev/null | sed -n '/^schedules:/,/^[^ ]/s/^  \([a-z0-9_-]*\):.*/\1/p'`;
+
 const listOptionsByKind = (kind: 'node' | 'file' | 'plan') => [
   ...new Set(
     listCliCommands()
@@ -76,6 +78,7 @@ _proxroll() {
   case $before in
     ${listOptionsByKind('file').join(' | ')}) mapfile -t COMPREPLY < <(compgen -f -- "$current"); return ;;
     ${listOptionsByKind('node').join(' | ')}) mapfile -t COMPREPLY < <(compgen -W "$(_proxroll_nodes)" -- "$current"); return ;;
+    --schedule) mapfile -t COMPREPLY < <(compgen -W "$(${listSchedulesCommand})" -- "$current"); return ;;
     --stage) mapfile -t COMPREPLY < <(compgen -W "${stageOptionValues.join(' ')}" -- "$current"); return ;;
     ${listOptionsByKind('plan').join(' | ')}) mapfile -t COMPREPLY < <(compgen -W "$(_proxroll_plans)" -- "$current"); return ;;
   esac
@@ -132,6 +135,7 @@ _proxroll() {
   case \${words[CURRENT-1]} in
     ${listOptionsByKind('file').join(' | ')}) _files; return ;;
     ${listOptionsByKind('node').join(' | ')}) values=(/etc/pve/nodes/*(N:t)); compadd -a values; return ;;
+    --schedule) values=($(${listSchedulesCommand})); compadd -a values; return ;;
     --stage) values=(${stageOptionValues.join(' ')}); compadd -a values; return ;;
     ${listOptionsByKind('plan').join(' | ')}) values=(/var/lib/proxroll/plans/*-*.json(N:t:r)); values=(\${values##*-}); compadd -a values; return ;;
   esac

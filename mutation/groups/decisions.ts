@@ -13,6 +13,8 @@ export const decisionsGroup: AreaGroup = {
     'src/engine/steps/',
     'src/stages/pve/guest-decisions/',
     'src/stages/pve/discovery/changed-guests.ts',
+    'src/config/schedules.ts',
+    'src/engine/schedules/due-starts.ts',
     'src/model/plan/legacy-node-plans.ts',
     'src/model/plan/plan-facts.ts',
     'src/model/plan/step-disruption.ts',

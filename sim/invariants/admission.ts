@@ -7,19 +7,20 @@ import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
 import { findOmittedApprovedVersion } from './approved-versions.ts';
-import type { RunHistory } from './history.ts';
+import { getConfigAt, listApprovalsOfRun, type RunHistory } from './history.ts';
 
 export function checkAdmittedBeforeChanges(history: RunHistory): string | undefined {
   return findStepBeforeAdmission(history) ?? findUnapprovedChange(history) ?? findOmittedApprovedVersion(history);
 }
 
-function findStepBeforeAdmission({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
+function findStepBeforeAdmission(history: RunHistory): string | undefined {
+  const { journal, onDisk, admission, config, world } = history;
   // Admission does not apply to steps outside a run.
   if (!onDisk.text.includes('"type":"run.began"')) return undefined;
   const holdText = world.spec.nodes[onDisk.by]?.files?.[clusterHoldPath];
   let plan: Plan | undefined;
   let { isTimer } = admission;
-  for (const [index, { by, event, wallMs }] of journal.entries()) {
+  for (const [index, { by, event, atMs, wallMs }] of journal.entries()) {
     if (by !== onDisk.by) continue;
     if (event.type === 'run.began') {
       plan = undefined;
@@ -32,8 +33,10 @@ function findStepBeforeAdmission({ journal, onDisk, admission, config, world }: 
     // The plan may exist only on disk, if the process was killed while writing it or an earlier release started the run.
     plan ??= findPlanOnDisk(onDisk.text);
     if (plan === undefined) return `${event.step} started before the run had a plan`;
-    if (!isTimer || config.timer !== 'approved-plans') continue;
-    const approved = admission.approvals.filter(({ journalLength }) => journalLength <= index).at(-1)?.plan;
+    if (!isTimer || (history.timerStarts === undefined ? config : getConfigAt(history, atMs)).timer !== 'approved-plans') continue;
+    const approved = listApprovalsOfRun(history, index)
+      .filter(({ journalLength }) => journalLength <= index)
+      .at(-1)?.plan;
     if (approved === undefined) return `${event.step} started in a timer run although no plan was approved`;
     const unapproved = findUnapprovedWork(approved, plan, config.on_repository_change !== 'continue');
     if (unapproved !== undefined) return `${event.step} started in a timer run whose plan has ${unapproved}, unlike the approved one`;

@@ -4,7 +4,7 @@ import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
 import { isGuestArrival } from './guests.ts';
-import { getConfigAt, happenedJustBefore, listPackagesChangedBy, type RunHistory } from './history.ts';
+import { listApprovalsOfRun, getConfigAt, happenedJustBefore, listPackagesChangedBy, type RunHistory } from './history.ts';
 
 /** Returns the plans that the run may execute at a time, or `undefined` if it is free to plan again. */
 function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
@@ -16,7 +16,7 @@ function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | 
   const start = past[began].event;
   // An operator starts a rollback, so the timer's approval says nothing about it.
   if (start.type === 'run.began' && start.rollback !== undefined && !admission.isConfirmed) return undefined;
-  const approvals = admission.approvals.filter(({ journalLength }) => journalLength <= past.length);
+  const approvals = listApprovalsOfRun(history, began).filter(({ journalLength }) => journalLength <= past.length);
   const during = approvals.filter(({ journalLength }) => journalLength > began).map(({ plan }) => plan);
   const before = approvals.filter(({ journalLength }) => journalLength <= began).slice(-1);
   const needsApproval = getConfigAt(history, atMs).timer === 'approved-plans';

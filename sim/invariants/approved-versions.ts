@@ -3,7 +3,7 @@ import type { Plan } from '../../src/model/plan/plan.ts';
 import { resolveUpgrade, type SimPin } from '../packages/resolver.ts';
 import type { SimPendingPackage } from '../packages/apt-state.ts';
 import type { PackageChange } from '../../src/model/packages/package-set.ts';
-import { getConfigAt, type MachinePatchState, type RunHistory } from './history.ts';
+import { listApprovalsOfRun, getConfigAt, type MachinePatchState, type RunHistory } from './history.ts';
 
 /** Returns the approved plan to whose versions the run that has this journal entry is limited, if there is one. */
 export function findLimitingPlan(history: RunHistory, index: number): Plan | undefined {
@@ -13,7 +13,9 @@ export function findLimitingPlan(history: RunHistory, index: number): Plan | und
   if (start?.event.type !== 'run.began' || start.event.trigger !== 'timer') return undefined;
   const { timer, on_repository_change } = getConfigAt(history, start.atMs);
   if (timer !== 'approved-plans' || on_repository_change === 'continue') return undefined;
-  return history.admission.approvals.filter(({ journalLength }) => journalLength <= began).at(-1)?.plan;
+  return listApprovalsOfRun(history, began)
+    .filter(({ journalLength }) => journalLength <= began)
+    .at(-1)?.plan;
 }
 
 export function findOmittedApprovedVersion(history: RunHistory): string | undefined {

@@ -20,6 +20,8 @@ export interface RunHistory {
   readonly stuck: boolean;
   /** Each start of the agent. */
   readonly processes: readonly AgentProcessStart[];
+  /** The times at which a schedule was due, in a scenario with `days`. */
+  readonly timerStarts?: readonly ScheduledTimerStart[];
   /** What an operator asked of the run, from the moment when the request was on disk. */
   readonly requests: readonly OperatorRequest[];
   /**
@@ -45,8 +47,17 @@ export interface AgentProcessStart {
   readonly isStartedByTimer: boolean;
   /** The ids that the operator passed with `--accept`. */
   readonly accept?: readonly string[] | undefined;
-  /** The configuration file as the process read it. */
+  /** The schedule whose start the process has refused. */
+  refusedSchedule?: string;
+  /** The configuration file as the process read it, with the settings of its run's schedule as top-level keys. */
   readonly config: Readonly<Record<string, unknown>>;
+}
+
+export interface ScheduledTimerStart {
+  readonly schedule: string;
+  readonly atMs: number;
+  /** False if the node that runs proxroll was off. */
+  readonly hasFired: boolean;
 }
 
 export interface OperatorRequest {
@@ -105,6 +116,15 @@ export interface TimedJournalEvent {
 export function getConfigAt({ processes, config }: Pick<RunHistory, 'processes' | 'config'>, atMs: number): Config {
   const raw = processes.filter((process) => process.atMs <= atMs).at(-1)?.config;
   return raw === undefined ? config : configSchema.parse(raw);
+}
+
+/** Returns the approvals that were given for the schedule of the run to which this journal entry belongs. */
+export function listApprovalsOfRun(
+  { journal, admission }: Pick<RunHistory, 'journal' | 'admission'>,
+  index: number,
+): readonly StoredApprovalRecord[] {
+  const schedules = journal.slice(0, index + 1).flatMap(({ event }) => (event.type === 'run.began' ? [event.schedule?.name] : []));
+  return admission.approvals.filter(({ plan }) => plan.schedule?.name === schedules.at(-1));
 }
 
 /** Splits the journal into its runs. An operator may cancel a run and start another one. */

@@ -51,6 +51,7 @@ import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
 import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
 import { checkNoMoveToOlderVersion } from './versions.ts';
+import { checkSchedulesKept } from './schedules.ts';
 
 export interface Invariant {
   readonly number: number;
@@ -115,6 +116,7 @@ export const invariants: readonly Invariant[] = [
   { number: 65, name: 'a canary blames no update that it has not tried', findViolation: checkOnlyTriedUpdatesBlamed },
   { number: 60, name: 'two guests that cannot return keep the others off their node', findViolation: checkNoGuestSentToBrokenNode },
   { number: 70, name: 'an update of the HA services moves only HA guests', findViolation: checkOnlyHaGuestsMoved },
+  { number: 75, name: 'each schedule gets its turn, and keeps to its targets and settings', findViolation: checkSchedulesKept },
 ];
 
 /** Returns one line for each invariant that was broken. */

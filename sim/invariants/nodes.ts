@@ -294,7 +294,11 @@ function findUnpatchedMachine(
   isLimitedByApproval: boolean,
   history: RunHistory,
 ): string | undefined {
-  const { facts, world, config } = history;
+  const { facts, world } = history;
+  const [start] = run;
+  // A named schedule has its own settings.
+  const atMs = start?.event.type === 'run.began' && start.event.schedule !== undefined ? start.atMs : undefined;
+  const config = atMs === undefined ? history.config : getConfigAt(history, atMs);
   // A rollback reports its node as rolled back, and installs none of the pending updates.
   const isRollback = run.some(({ event }) => event.type === 'run.began' && event.rollback !== undefined);
   for (const name of done.patched.filter(
@@ -307,10 +311,10 @@ function findUnpatchedMachine(
     const due = machine.due.filter((update) => !mayWaitForKernel(update, machine, history));
     const isNode = world.findNode(name) !== undefined;
     const upgrade = isNode
-      ? readNodeSettings(name, history).upgrade
+      ? readNodeSettings(name, history, atMs).upgrade
       : config.upgrade === 'none'
         ? 'none'
-        : readMachineUpgrade(name, history);
+        : readMachineUpgrade(name, { world, config });
     // Invariant 21 checks that the approved versions are not among those that an approved run reports as left.
     const isReported =
       isLimitedByApproval && done.left.some((line) => line.startsWith(`${name}: `) && /approved|updates have appeared/.test(line));

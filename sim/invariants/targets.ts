@@ -5,7 +5,7 @@ import { foldTagCase, listGuestKeys } from './configuration.ts';
 import type { RunHistory } from './history.ts';
 
 /** Guests that move, shut down or restart do not count, because patching a node or a storage server involves them. */
-const patchingActions: readonly string[] = ['upgrade', 'update-command', 'reboot', 'maintenance-on', 'snapshot', 'device-restart'];
+export const patchingActions: readonly string[] = ['upgrade', 'update-command', 'reboot', 'maintenance-on', 'snapshot', 'device-restart'];
 
 export function checkTargetsRespected(history: RunHistory): string | undefined {
   const starts = history.journal.flatMap(({ at, by, event }) => (event.type === 'run.began' ? [{ at, by, targets: event.targets }] : []));
@@ -20,7 +20,7 @@ export function checkTargetsRespected(history: RunHistory): string | undefined {
   return undefined;
 }
 
-function isMeantBy(word: string, machine: string, { world, config }: RunHistory): boolean {
+export function isMeantBy(word: string, machine: string, { world, config }: RunHistory): boolean {
   const entry = config.machines[word.replace(/^machine:/, '')];
   if (entry?.kind === 'unifi') return world.controllers.some(({ devices }) => devices.some(({ name }) => name === machine));
   if (entry?.host !== undefined) return world.machines.at(entry.host)?.name === machine;

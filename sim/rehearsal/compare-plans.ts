@@ -20,6 +20,7 @@ import { createSimStateFolder } from '../runtime/agent.ts';
 import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getRehearsalStages } from './selected-stages.ts';
+import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
 
 export interface DiscoveryWithPlan {
   readonly cluster: ClusterState;
@@ -53,8 +54,9 @@ export async function planSimulatedCluster(
   const stages = getRehearsalStages(omitUndefined({ selections }));
   const site: Runtime = { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages };
   const cluster = await clock.drive(discoverCluster(site));
-  return recordPlanning(site, async (recording) => {
-    const limited = targets === undefined ? recording : applyTargets(recording, targets, [], cluster);
+  return recordPlanning(withSchedule(site, config.runSchedule), async (recording) => {
+    const words = config.runSchedule?.targets ?? targets;
+    const limited = words === undefined ? recording : applyTargets(recording, words, [], cluster);
     // The run itself refuses targets that mean nothing.
     const runtime = 'headline' in limited ? recording : limited;
     const only = runtime.targets?.nodes ?? [];

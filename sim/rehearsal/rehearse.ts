@@ -34,6 +34,7 @@ import { planSimulatedCluster, type DiscoveryWithPlan } from './compare-plans.ts
 import { listCopyDifferences, listUncopiedRemarks } from './copy-differences.ts';
 import { addStoredStateToWorld } from './cluster-copy/state-files.ts';
 import { addHookProgramsToWorld, listUnsimulatedHooks } from './cluster-copy/hooks.ts';
+import { applyRunSchedule, findSchedule } from '../../src/config/schedules.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
@@ -64,7 +65,9 @@ export interface RehearsalRequest {
 
 /** Builds a copy of the real cluster, plans it too, and compares the two. */
 export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
-  const config: Config = { ...originalConfig, alertmanager: 'none', prometheus: 'none' };
+  const written: Config = { ...originalConfig, alertmanager: 'none', prometheus: 'none' };
+  const { schedule, targets } = real.plan;
+  const config = applyRunSchedule(written, schedule);
   const copy = buildClusterCopy(real.cluster);
   const withSystems = addOperatingSystemsToWorld(addStoredStateToWorld(copy.world, real.cluster, config), real.record, config);
   const parts = [addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
@@ -74,10 +77,10 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     world: parts.reduce((world, withPart) => withPart(world, real.plan, config), withSystems),
     ownNode: copy.ownNode,
     only: [],
-    ...omitUndefined({ targets: real.plan.targets?.requested }),
+    ...(schedule === undefined ? omitUndefined({ targets: targets?.requested }) : { schedule: schedule.name }),
     selections: real.record.selections,
     seed,
-    config,
+    config: written,
     do: [],
     expect: { run: 'finished' },
   };
@@ -117,7 +120,8 @@ function listAssumptionsAboutMachines({ machines = [] }: Plan): readonly string[
  */
 export async function prepareScenarioRehearsal(text: string, file: string, seed: number | undefined): Promise<RehearsalSetup> {
   const scenario = parseScenario(text, file);
-  const config = configSchema.parse(scenario.config);
+  const written = configSchema.parse(scenario.config);
+  const config = applyRunSchedule(written, findSchedule(written, scenario.schedule ?? '')?.settings);
   const { cluster, findings, plan } = await planSimulatedCluster(scenario, config);
   return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, cluster, findings, plan, missing: [], differences: [] };
 }

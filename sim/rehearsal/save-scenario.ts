@@ -41,14 +41,19 @@ export function formatRehearsalAsScenario({ scenario, config, requestedFaults, e
     world: 'empty',
     'own-node': scenario.ownNode,
     seed: scenario.seed,
-    ...omitUndefined({ targets: scenario.targets }),
+    ...omitUndefined({ targets: scenario.targets, schedule: scenario.schedule }),
     ...(selections.length === 0 ? {} : { selections: Object.fromEntries(selections) }),
     ...serializeWorldSpec(scenario.world),
-    config: getNonDefaultConfig(config),
+    config: getNonDefaultConfig(omitScheduleWindows(scenario.schedule === undefined ? config : configSchema.parse(scenario.config))),
     do: requestedFaults.map((requested) => requested.written),
     expect: buildExpectations(end),
   };
   return `${comments.map((text) => `# ${text}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
+}
+
+function omitScheduleWindows(config: Config): Config {
+  const entries = Object.entries(config.schedules).map(([name, { windows: _windows, ...entry }]) => [name, entry] as const);
+  return { ...config, schedules: Object.fromEntries(entries) };
 }
 
 /** A reason may quote whatever a machine has printed. */

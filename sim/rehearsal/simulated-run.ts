@@ -28,6 +28,8 @@ import type { Scenario } from '../scenario/scenario.ts';
 import type { World } from '../world/world.ts';
 import { getRehearsalStages } from './selected-stages.ts';
 import { findDrainedNode } from '../../src/engine/journal/drained-node.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
+import { requestNextScheduleTurn } from '../../src/engine/schedules/take-turns.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;
@@ -106,6 +108,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
           });
         })
         .then(async (outcome) => {
+          await requestNextScheduleTurn(runtime, processContext.stop);
           if (outcome.kind === 'blocked') blocking = outcome.findings;
           if (outcome.kind === 'finished' && options.nextNode !== undefined) afterwards = await checkNextTurn(options.nextNode, runtime);
           return toAgentExit(outcome);
@@ -149,10 +152,17 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
 
 /** Scenarios report every start that leads to no run as `blocked`, unless another run holds the cluster lock. */
 export function toAgentExit(outcome: RunExecutionResult): AgentExit {
-  if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
+  const schedule = omitUndefined({ schedule: outcome.schedule });
+  if (outcome.kind === 'not-due') return { kind: 'blocked', isIdle: true };
+  if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked', ...schedule };
   if (outcome.kind === 'blocked') {
     const blockers = outcome.findings.filter(isBlockingFinding);
-    return { kind: 'blocked', blockers: blockers.map(({ headline }) => headline), advice: blockers.map(({ advice }) => advice).join('; ') };
+    return {
+      kind: 'blocked',
+      ...schedule,
+      blockers: blockers.map(({ headline }) => headline),
+      advice: blockers.map(({ advice }) => advice).join('; '),
+    };
   }
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
   const { code = '', headline = '', advice = '', acceptable = [] } = outcome.state.paused ?? {};

@@ -139,10 +139,10 @@ async function rehearseTurn(
   const { nodePlan, sample, next } = chosen.turn;
   const faults = listTurnFaults(chosen);
   if (faults.length === 0) return [];
-  const { targets: _targets, ...untargeted } = scenario;
+  const { targets: _targets, schedule: _schedule, ...untargeted } = scenario;
   const reduced: Scenario = { ...untargeted, world: sample.world, only: [nodePlan.node], do: [] };
   const runOptions: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { nextNode: next }) };
-  const config = await shortenTimeouts(reduced, sample.config, runOptions);
+  const config = await shortenTimeouts(reduced, toTopLevelSettings(sample.config), runOptions);
   const { cluster, plan } = await planSimulatedCluster(
     { ...reduced, ...(options.startMs === undefined ? {} : { startMs: options.startMs }) },
     config,
@@ -188,6 +188,12 @@ const timeoutDivisor = 8;
 
 /** These minimums cover all retries on a held apt lock, so that the pause reports the lock rather than a timeout. */
 const minTimeoutMinutes: Readonly<Record<string, number>> = { fetch: 25, upgrade: 25 };
+
+/** One node's turn needs the settings of a schedule, but not its targets. The result must be valid as a configuration file. */
+function toTopLevelSettings({ runSchedule, ...config }: Config): Config {
+  const usesSecurity = [config, ...Object.values(config.nodes)].some(({ upgrade }) => upgrade === 'security');
+  return runSchedule === undefined || usesSecurity ? config : { ...config, upgrade_also: [] };
+}
 
 /** Returns `undefined` if the fault does not apply to the plan of the reduced copy. */
 function tryParseFault(text: string, targets: FaultTargets): RequestedFault | undefined {

@@ -1,6 +1,6 @@
 /** Who starts a simulated run, and what an operator approves beforehand. */
 import type { RunTrigger } from '../../src/gates/admission.ts';
-import { saveApproval } from '../../src/engine/planning/approval.ts';
+import { readApproval, saveApproval } from '../../src/engine/planning/approval.ts';
 import { buildFullPlan } from '../../src/engine/lifecycle/run-stages.ts';
 import { refreshPackageLists } from '../../src/engine/planning/refresh-package-lists.ts';
 import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
@@ -13,6 +13,9 @@ import { planRollback } from '../../src/engine/lifecycle/begin-rollback.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { applyTargets } from '../../src/engine/targets/limit-runtime.ts';
 import type { RunOptions } from '../../src/engine/lifecycle/execute-run.ts';
+import { findSchedule, hasNamedSchedules, listSchedules } from '../../src/config/schedules.ts';
+import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
 
 /**
  * Does what the operator does before a new run. An unfinished run is resumed by the boot unit or an operator, never by the
@@ -27,13 +30,46 @@ export async function prepareRunTrigger(
 ): Promise<RunTrigger> {
   const { accept, drain, ignoreWindows, isStartedByTimer, rollback } = processContext;
   if (rollback !== undefined && isStartedByTimer !== true) return confirmRollback(site, rollback, processContext, log);
+  if (isStartedByTimer === true && processContext.approved === 'stored') await approveSchedules(site, processContext, log);
   const trigger: RunTrigger = isStartedByTimer === true ? { kind: 'timer' } : await approveAndChooseTrigger(site, processContext, log);
   return trigger.kind === 'operator' ? { ...trigger, ...omitUndefined({ accept, drain, ignoreWindows }) } : trigger;
 }
 
 /** Returns the targets of the service's command line. The timer has none, and finds them in the approved plan instead. */
-export function getServiceTargets({ targets }: AgentProcessContext, trigger: RunTrigger): Pick<RunOptions, 'targets'> {
-  return trigger.kind === 'timer' ? {} : omitUndefined({ targets });
+export function getServiceTargets(
+  { targets, schedule }: AgentProcessContext,
+  trigger: RunTrigger,
+): Pick<RunOptions, 'targets' | 'schedule'> {
+  return trigger.kind === 'timer' ? {} : omitUndefined({ targets, schedule });
+}
+
+/** Approves the current plan of each named schedule that needs an approval and has none. */
+async function approveSchedules(site: Runtime, { onApproval }: AgentProcessContext, log: (line: string) => void): Promise<void> {
+  const { store, clock } = site.ports;
+  if (!hasNamedSchedules(site.config) || (await findUnfinishedRun(store)) !== undefined) return;
+  for (const { name, settings, config } of listSchedules(site.config)) {
+    if (config.timer !== 'approved-plans' || (await readApproval(store, name)) !== undefined) continue;
+    const plan = await planAsOperator(withSchedule(site, settings), settings?.targets, [], true);
+    if (plan === undefined) continue;
+    const digest = await savePlanByDigest(store, plan);
+    onApproval?.(plan);
+    await saveApproval(store, { digest, atMs: clock.now() }, name);
+    log(`plan ${digest} is approved for schedule ${name}`);
+  }
+}
+
+/** Returns `undefined` if the targets cannot be used. The run itself refuses them. */
+async function planAsOperator(
+  site: Runtime,
+  targets: readonly string[] | undefined,
+  nodes: readonly string[],
+  refreshes: boolean,
+): Promise<Plan | undefined> {
+  const runtime = targets === undefined ? site : applyTargets(site, targets, nodes, await discoverCluster(site));
+  if ('headline' in runtime) return undefined;
+  const only = runtime.targets?.nodes ?? nodes;
+  if (refreshes) await refreshPackageLists(runtime, await discoverCluster(site), only, () => undefined);
+  return buildFullPlan(runtime, await discoverCluster(site), only);
 }
 
 /** Does what `proxroll rollback` does before it starts the service. The plan is confirmed in scenarios with `approved: shown`. */
@@ -66,12 +102,9 @@ async function approveAndChooseTrigger(
   if ((await findUnfinishedRun(store)) !== undefined) return { kind: 'operator' };
   if (approved === undefined) return { kind };
 
-  const runtime = targets === undefined ? site : applyTargets(site, targets, processContext.only, await discoverCluster(site));
-  // The run itself refuses these targets.
-  if ('headline' in runtime) return { kind };
-  const only = runtime.targets?.nodes ?? processContext.only;
-  if (approved === 'stored') await refreshPackageLists(runtime, await discoverCluster(site), only, () => undefined);
-  const plan = await buildFullPlan(runtime, await discoverCluster(site), only);
+  const settings = findSchedule(site.config, processContext.schedule ?? '')?.settings;
+  const plan = await planAsOperator(withSchedule(site, settings), settings?.targets ?? targets, processContext.only, approved === 'stored');
+  if (plan === undefined) return { kind };
   const digest = await savePlanByDigest(store, plan);
   if (approved === 'shown') {
     log(`plan ${digest} is shown and approved`);

@@ -17,6 +17,10 @@ export interface AgentExit {
   readonly advice?: string;
   /** The messages of the findings that blocked the start. */
   readonly blockers?: readonly string[];
+  /** The named schedule whose start was refused. */
+  readonly schedule?: string;
+  /** True if the timer has fired although no schedule was due. */
+  readonly isIdle?: true;
   /** True if the process left a paused run as it was, because only an operator may resume it. */
   readonly needsOperator?: true;
   /** The node that is drained, if the run is waiting for `proxroll undrain`. */

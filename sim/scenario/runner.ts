@@ -36,6 +36,8 @@ import { captureHandover } from '../invariants/drain.ts';
 import { capturePatchStates } from '../invariants/nodes.ts';
 import { parseProblemLine, type PrintedProblem } from '../operator/advice.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
+import { ScheduleTimer } from './schedule-timer.ts';
+import { applySchedulesToProcesses, findWrittenSchedule, flattenSchedule } from '../invariants/schedule-settings.ts';
 
 /** The program under test. It is called once for each agent process. */
 export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;
@@ -46,6 +48,7 @@ export interface AgentProcessContext {
   readonly only: readonly string[];
   /** The targets on the command line. */
   readonly targets?: readonly string[];
+  readonly schedule?: string;
   /** If set, the current plan is approved before the run starts. */
   readonly approved?: NonNullable<Scenario['approved']>;
   readonly trigger?: NonNullable<Scenario['trigger']>;
@@ -242,14 +245,17 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     main: async (ports) => {
       // The agent does not restart after its run has finished, because the boot unit finds no `unfinished` file
       // (systemd/proxroll-resume.service).
-      const entries = journal.slice(week.journalLength);
+      if (timer !== undefined && !isTimerNext && !hasUnfinishedRun() && !agent.disk.files.has(resumeMarkerPath))
+        return { kind: 'finished' };
+      const entries = timer === undefined ? journal.slice(week.journalLength) : [];
       if (entries.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
       const settled = options.resumePolicy === undefined ? undefined : findEndingOfCancelledRun();
       if (settled !== undefined) return settled;
       stop = new AbortController();
       away = false;
-      processes.push({ atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config });
-      const { only, approved, trigger, drain } = scenario;
+      const process: AgentProcessStart = { atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config };
+      processes.push(process);
+      const { only, approved, trigger, drain, schedule } = scenario;
       // The operator repeats the targets until a run has begun. `proxroll resume` and the timer do not repeat them.
       // Each approval is for a plan with the same targets.
       const targets =
@@ -262,7 +268,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         onEvent,
         onApproval,
         isStartedByTimer: isTimerNext,
-        ...omitUndefined({ targets, approved, trigger, accept, drain, ignoreWindows, rollback }),
+        ...omitUndefined({ targets, schedule, approved, trigger, accept, drain, ignoreWindows, rollback }),
       };
       isTimerNext = false;
       const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
@@ -270,6 +276,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         printAgentLine(`ended with an error: ${why}`);
         return { kind: 'failed', why };
       });
+      if (ending.kind === 'blocked' && ending.isIdle !== true) process.refusedSchedule = ending.schedule ?? 'default';
       away = ending.kind === 'leaving';
       return away ? await new Promise<never>(() => undefined) : ending;
     },
@@ -278,6 +285,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (last !== undefined) last.endedAtMs ??= clock.now();
     },
     isOver: (ending) => {
+      if (timer !== undefined) {
+        earlierEndings.push(ending);
+        timer.onServiceEnd();
+        return ending.kind === 'failed';
+      }
       const policy = options.resumePolicy;
       if (policy !== undefined && ending.kind === 'abandoned' && isStartingOver) {
         [isStartingOver, cancellation, hasGivenUp, accept] = [false, undefined, false, undefined];
@@ -323,6 +335,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       return false;
     },
   });
+  const startByTimer = (): void => injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
+  const timer: ScheduleTimer | undefined =
+    scenario.days === undefined
+      ? undefined
+      : new ScheduleTimer({ world, agent, days: scenario.days, getConfig: () => config, startService: startByTimer });
+  /** When the timer's days are over, the scenario counts as finished unless a run is still paused. */
+  const timerEnding = timer?.done.then(
+    (): ScenarioEnding => (hasUnfinishedRun() ? earlierEndings.at(-1) : undefined) ?? { kind: 'finished' },
+  );
   /** Faults restart the simulated service whether or not a run is waiting for it. That must not start a new run after a cancellation. */
   const findEndingOfCancelledRun = (): ScenarioEnding | undefined => {
     if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath) || hasUnfinishedRun()) return undefined;
@@ -338,7 +359,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     world.timers.after(Math.max(0, week.number * weekMs - clock.elapsed()), () => {
       week = { number: week.number + 1, journalLength: journal.length, isNextScheduled: false };
       [cancellation, accept, resumeAttempts] = [undefined, undefined, 0];
-      injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
+      startByTimer();
     });
   };
   const startTimerAfter = (ms: number): void => {
@@ -347,7 +368,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       const node = world.node(scenario.ownNode);
       // The systemd of a frozen node fires the timer once the node continues.
       if (node.hung) node.deferredTimers.push(fireTimer);
-      else if (earlierEndings.length === ended && !agent.alive) injectFault(context, operatorFaults.acts({ kind: 'lets-timer-start' }));
+      else if (earlierEndings.length === ended && !agent.alive) startByTimer();
     };
     world.timers.after(ms, fireTimer);
   };
@@ -416,7 +437,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     other.start();
   };
   const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person, hasUnfinishedRun, operatorActions };
-  hooks.push(...(options.hooks ?? []).map((hook) => hook(context)), calls);
+  hooks.push(...(options.hooks ?? []).map((hook) => hook(context)), calls, ...(timer === undefined ? [] : [timer.hooks]));
   /** These actions have been triggered, but their delay has not passed yet. */
   const delayed = new Set<ScenarioAction>();
   const fire = (actions: readonly ScenarioAction[]): void => {
@@ -445,6 +466,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const onEvent = (event: RunEvent, line: string): void => {
     printAgentLine(line);
     if (event.type === 'run.began' || event.type === 'run.resumed') ignoreWindows = undefined;
+    if (event.type === 'run.began' && timer !== undefined) cancellation = undefined;
     if (event.type === 'run.resumed' ? event.handover !== undefined : event.type === 'step.started' && event.step.endsWith('/reject'))
       rollback = undefined;
     if (event.type === 'run.paused' && event.code === 'node.drained' && scenario.drain !== undefined)
@@ -464,7 +486,10 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   fire(triggers.atStart());
   agent.start();
   const ending = await clock
-    .drive(Promise.race([agent.done, operatorFailure]), options.limitMs ?? getTimeLimitMs(scenario))
+    .drive(
+      Promise.race([agent.done, operatorFailure, ...(timerEnding === undefined ? [] : [timerEnding])]),
+      options.limitMs ?? getTimeLimitMs(scenario),
+    )
     .catch((error: unknown): ScenarioEnding => {
       if (!(error instanceof SimulationStuckError)) throw error;
       if (waiting !== undefined) return waiting;
@@ -483,15 +508,16 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     finished: ending.kind === 'finished',
     endMs: clock.now(),
     stuck: ending.kind === 'stuck',
-    processes,
+    processes: applySchedulesToProcesses(processes, journal),
+    ...omitUndefined({ timerStarts: timer?.starts }),
     requests,
     handovers,
     admission: {
-      isTimer: scenario.trigger === 'timer',
+      isTimer: scenario.trigger === 'timer' || timer !== undefined,
       isConfirmed: scenario.approved === 'shown' && scenario.trigger !== 'timer',
       approvals,
     },
-    config: configSchema.parse(scenario.config),
+    config: configSchema.parse(flattenSchedule(scenario.config, findWrittenSchedule(scenario.config, scenario.schedule))),
     onDisk: {
       by: scenario.ownNode,
       text: [...agent.disk.files].flatMap(([path, text]) => (path.endsWith('/journal.jsonl') ? [text] : [])).join(''),
@@ -538,8 +564,8 @@ function selectProblemsOfEnding(printed: readonly PrintedProblem[], ending: Scen
 }
 
 /** A node may stay drained for days, so the delays of a drain scenario do not count towards the time limit. */
-function getTimeLimitMs({ drain, weeks = 1, do: actions }: Scenario): number {
-  return dayMs + (weeks - 1) * weekMs + (drain === undefined ? 0 : actions.reduce((sum, { when }) => sum + when.afterMs, 0));
+function getTimeLimitMs({ drain, weeks = 1, days = 0, do: actions }: Scenario): number {
+  return (1 + days) * dayMs + (weeks - 1) * weekMs + (drain === undefined ? 0 : actions.reduce((sum, { when }) => sum + when.afterMs, 0));
 }
 
 function formatElapsedTime(ms: number): string {

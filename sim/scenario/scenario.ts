@@ -28,6 +28,8 @@ export interface Scenario {
   readonly only: readonly string[];
   /** The targets of `proxroll run`. */
   readonly targets?: readonly string[];
+  /** The value of `proxroll run --schedule`. */
+  readonly schedule?: string;
   /** The only machines that each stage after the nodes may patch, and why it skips the others. Only `proxroll rehearse` reads this. */
   readonly selections?: Readonly<Record<string, StageSelection>>;
   /** The node to drain with `proxroll drain`, instead of patching the cluster. */
@@ -38,6 +40,8 @@ export interface Scenario {
   readonly trigger?: 'timer' | 'operator';
   /** The number of runs. After a run has finished, the timer starts the next one a week after the previous start. */
   readonly weeks?: number;
+  /** The timer is on for this many days, and starts every run at the times in the configuration. */
+  readonly days?: number;
   readonly seed: number;
   /** proxroll's configuration, in the form of its configuration file. */
   readonly config: Readonly<Record<string, unknown>>;
@@ -112,10 +116,12 @@ export const scenarioSchema = z.strictObject({
     .min(1)
     .optional(),
   selections: z.record(z.string(), z.strictObject({ patched: z.array(z.string()), skipped: z.array(skippedMachineSchema) })).optional(),
+  schedule: z.string().optional(),
   drain: z.string().optional(),
   approved: z.enum(['shown', 'stored']).optional(),
   trigger: z.enum(['timer', 'operator']).optional(),
   weeks: z.number().int().min(1).max(52).optional(),
+  days: z.number().int().min(1).max(366).optional(),
   seed: z.number().int().min(0).default(0),
   config: z.record(z.string(), z.unknown()).default({}),
   do: z.array(scenarioActionSchema).default([]),
@@ -141,6 +147,8 @@ export function parseScenario(text: string, file: string): Scenario {
     approved,
     trigger,
     weeks,
+    days,
+    schedule,
     config: written,
     expect,
     do: actionEntries,
@@ -180,6 +188,8 @@ export function parseScenario(text: string, file: string): Scenario {
     ...(approved === undefined ? {} : { approved }),
     ...(trigger === undefined ? {} : { trigger }),
     ...(weeks === undefined ? {} : { weeks }),
+    ...(days === undefined ? {} : { days }),
+    ...(schedule === undefined ? {} : { schedule }),
     expect,
   };
 }

@@ -141,6 +141,8 @@ export interface CliActions {
    */
   plan(options: {
     readonly nodes: readonly string[];
+    /** The schedule whose targets and settings apply. The default is the one on the command line. */
+    readonly schedule?: string | undefined;
     /** The default is the targets on the command line. */
     readonly targets?: readonly string[] | undefined;
     /** Who would start the run, which decides whether new kernels wait. The default is an operator. */
@@ -161,13 +163,13 @@ export interface CliActions {
   /** Returns the plan with this digest, if it was made on this node and is still saved. */
   readSavedPlan(digest: string): Promise<Plan | undefined>;
   /** Returns the stored approval of a plan for the timer, if there is one. */
-  readApproval(): Promise<PlanApproval | undefined>;
+  readApproval(schedule?: string): Promise<PlanApproval | undefined>;
   /** Returns that approval as the admission gate reads it, with the plan that was approved. */
-  readApprovedPlan(): Promise<StoredPlanApproval | undefined>;
+  readApprovedPlan(schedule?: string): Promise<StoredPlanApproval | undefined>;
   /** Returns the targets to which the approved plan limits the next scheduled run, if it does. */
-  readApprovedTargets(): Promise<readonly string[] | undefined>;
+  readApprovedTargets(schedule?: string): Promise<readonly string[] | undefined>;
   /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */
-  approve(digest: string | undefined, reason?: string): Promise<void>;
+  approve(digest: string | undefined, reason?: string, schedule?: string): Promise<void>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
   /**
@@ -185,7 +187,9 @@ export interface CliActions {
    * Returns the last attempt to start a run, if that attempt is still waiting or was refused. Returns `undefined` if a run has started or
    * resumed since then.
    */
-  readLastStart(): Promise<LastRunStartAttempt | undefined>;
+  readLastStart(schedule?: string): Promise<LastRunStartAttempt | undefined>;
+  /** Has systemd start the service again if a schedule is due, and returns the names of those that are waiting. */
+  requestNextScheduleTurn(): Promise<readonly string[]>;
   /**
    * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
    * nodes are passed on to the service.
@@ -361,6 +365,7 @@ export interface PlanResult {
 export interface StartRunOptions {
   readonly nodes: readonly string[];
   readonly targets?: readonly string[] | undefined;
+  readonly schedule?: string | undefined;
   readonly trigger: RunTrigger;
   readonly dryRun: boolean;
   /** Called when a run started by the timer begins to wait for failed checks to pass, and again whenever those failures change. */

@@ -2,23 +2,29 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { toStoredStageName } from '../config/old-spellings/names.ts';
 import { maxRunReasonLength, sanitizeRunReason } from '../model/run/audit.ts';
+import { stageNames } from '../config/sections/schedules.ts';
 
 /** These options limit what a plan or a run covers. */
 export interface NodeAndStageFilterOptions {
   readonly node?: readonly string[];
   readonly stage?: readonly string[];
+  readonly schedule?: string;
   readonly rebootOnly?: true;
   readonly renew?: true;
 }
 
 /** The values that the help and the shell completions offer for `--stage`. */
-export const stageOptionValues = ['nodes', 'guests', 'machines', 'unifi', 'certificates', 'exporters'] as const;
+export const stageOptionValues = stageNames;
 
 export function addNodeAndStageOptions(command: Command): Command {
   const stages = `limit the run to this stage: ${stageOptionValues.slice(0, -1).join(', ')} or ${stageOptionValues.at(-1)}; can be repeated`;
   return command
     .option('--node <name>', 'limit the run to this node; can be repeated', collectRepeatedOption)
     .option('--stage <name>', stages, collectStage);
+}
+
+export function addScheduleOption(command: Command, description = 'use the targets and settings of this schedule'): Command {
+  return command.option('--schedule <schedule>', description);
 }
 
 export function addTargetsArgument(command: Command): Command {

@@ -19,6 +19,7 @@ export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
     case 'dry-run':
     case 'held':
     case 'wait-cancelled':
+    case 'not-due':
       return Exit.ok;
     case 'blocked':
       return Exit.blocked;
@@ -75,6 +76,8 @@ function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): stri
       return formatHoldBlock(outcome.hold, options);
     case 'wait-cancelled':
       return 'Nothing was started: the scheduled run was cancelled while it was waiting to start.';
+    case 'not-due':
+      return 'Nothing was started: no schedule is due.';
     case 'dry-run':
       return `${formatPlanWithFindings(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed, so more updates may be pending.`;
     default:

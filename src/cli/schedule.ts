@@ -1,5 +1,6 @@
 /** Shows and checks when the timer starts runs, and passes the `schedule` setting on to systemd. */
 import {
+  listConfiguredTimes,
   enableTimerCommand,
   findScheduleWindowIssues,
   findTimerIssues,
@@ -22,6 +23,8 @@ import { capitalizeSentence, wrapText } from '../report/terminal/text-layout.ts'
 import { formatWeekdayDateTime } from '../report/terminal/time-format.ts';
 import { CommandRefusedError } from './errors.ts';
 import type { CliSession } from './session.ts';
+import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
+import { findNextStartMs } from '../model/time/schedule-times.ts';
 
 export interface NextScheduledRun {
   /** When the timer fires next. It is missing if the timer is off or could not be read. */
@@ -52,12 +55,23 @@ export async function describeNextScheduledRun(session: CliSession): Promise<Nex
   const { isActive, nextStartMs: startsMs } = timer.value;
   if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
-  return { ...omitUndefined({ startsMs }), notes: [formatNextStart(startsMs, config), ...issues] };
+  const starts =
+    startsMs !== undefined && hasNamedSchedules(config) ? listNextStarts(session, config) : [formatNextStart(startsMs, config)];
+  return { ...omitUndefined({ startsMs }), notes: [...starts, ...issues] };
 }
 
-function formatNextStart(startsMs: number | undefined, config: Config): string {
+/** With `--schedule`, the other schedules are left out. */
+function listNextStarts({ globals, environment }: CliSession, config: Config): readonly string[] {
+  return listSchedules(config)
+    .filter(({ name }) => name === (globals.schedule ?? name))
+    .map(({ name, times, config: own }) =>
+      formatNextStart(findNextStartMs(times, own.time_zone, environment.clock.now()), own, `Next run of schedule ${name}`),
+    );
+}
+
+function formatNextStart(startsMs: number | undefined, config: Config, label = 'Next scheduled run'): string {
   if (startsMs === undefined) return 'The timer is on, but systemd reports no next start. For details: systemctl status proxroll.timer';
-  const next = `Next scheduled run: ${formatWeekdayDateTime(startsMs)}`;
+  const next = `${label}: ${formatWeekdayDateTime(startsMs)}`;
   return getConfiguredWindowStatus(config, startsMs).kind === 'closed'
     ? `${next}. That run will not start, because no maintenance window is open then.`
     : next;
@@ -69,15 +83,12 @@ export function printNextScheduledRun(session: CliSession, next: NextScheduledRu
 
 /** Lists what `config check` reports about the schedule, the timer and the maintenance windows. */
 export async function findScheduleIssues(session: CliSession, config: Config): Promise<readonly ScheduleIssue[]> {
-  if (config.schedule.length === 0 && config.windows.length === 0) return [];
+  const hasTimes = listConfiguredTimes(config).length > 0;
+  if (!hasTimes && config.windows.length === 0) return [];
   const nowMs = session.environment.clock.now();
   const result = await readTimer(session);
   const timer = result?.known === true ? result.value : undefined;
-  const issues = [
-    ...findScheduleWindowIssues(config, nowMs),
-    ...(await compareStartsWithSystemd(session, config, nowMs)),
-    ...(timer === undefined ? [] : findTimerIssues(config, timer)),
-  ];
+  const issues = [...(await findStartTimeIssues(session, config, nowMs)), ...(timer === undefined ? [] : findTimerIssues(config, timer))];
   if (result?.known === false)
     issues.push({ severity: 'note', key: 'schedule', headline: `the timer could not be checked: ${result.why}` });
   if (timer !== undefined && isTimerOverridden(timer)) {
@@ -85,7 +96,17 @@ export async function findScheduleIssues(session: CliSession, config: Config): P
     const startsMs = await Promise.all(timer.calendars.map(async (calendar) => (await systemd?.listStarts(calendar)) ?? []));
     return [...issues, ...findTimerWindowIssues(config, timer, startsMs.flat())];
   }
-  return config.schedule.length > 0 ? issues : [...issues, ...findTimerWindowIssues(config, timer, listPackagedStartsMs(nowMs))];
+  return hasTimes ? issues : [...issues, ...findTimerWindowIssues(config, timer, listPackagedStartsMs(nowMs))];
+}
+
+/** Each schedule is compared with its own windows. */
+async function findStartTimeIssues(session: CliSession, config: Config, nowMs: number): Promise<readonly ScheduleIssue[]> {
+  const issues: ScheduleIssue[] = [];
+  for (const { settings, config: own } of listSchedules(config))
+    for (const issue of [...findScheduleWindowIssues(own, nowMs), ...(await compareStartsWithSystemd(session, own, nowMs))])
+      if (issue.key === 'schedule' && settings !== undefined) issues.push({ ...issue, key: `schedules.${settings.name}.schedule` });
+      else if (!issues.some(({ key, headline }) => key === issue.key && headline === issue.headline)) issues.push(issue);
+  return issues;
 }
 
 /** systemd is asked even about a file that the timer does not use, so that a new configuration can be checked before it is installed. */

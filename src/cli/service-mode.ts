@@ -8,11 +8,12 @@ import { formatScheduledRunWaitMessage } from '../report/status/last-start.ts';
 import { formatSystemdStatusLine, formatRunStatus } from '../report/status/status.ts';
 import { addJournaldPriority, formatRunLogLines, type RunLogLevel, formatFindingLogLines } from '../logging/run-log.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import type { RunCommandOutcome } from './interfaces.ts';
+import type { CliActions, RunCommandOutcome } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { getOutcomeExitCode } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 import { findDrainedNode, isPausedForMaintenance } from '../engine/journal/drained-node.ts';
+import { describePauseWaitCondition } from '../model/run/pause.ts';
 
 /**
  * Executes the run as `proxroll.service`.
@@ -20,12 +21,38 @@ import { findDrainedNode, isPausedForMaintenance } from '../engine/journal/drain
  * @param operator - The run options from the command line. They are ignored if the timer started the service.
  */
 export async function runAsSystemdService(session: CliSession, nodes: readonly string[], operator: OperatorTrigger): Promise<ExitCode> {
-  const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   const actions = await session.connect();
+  try {
+    return await executeAndLog(session, actions, nodes, operator);
+  } finally {
+    await logWaitingSchedules(session, actions);
+  }
+}
+
+/** A failure here must not hide the outcome of the run. The next start by the timer finds the same queue. */
+async function logWaitingSchedules(session: CliSession, actions: CliActions): Promise<void> {
+  try {
+    const waiting = await actions.requestNextScheduleTurn();
+    if (waiting.length > 0)
+      session.print(addJournaldPriority({ level: 'info', text: `schedules that are waiting: ${waiting.join(', ')}` }));
+  } catch (error) {
+    const text = `the next schedule could not be started (${String(error)}); for the waiting schedules: proxroll status`;
+    session.print(addJournaldPriority({ level: 'err', text }));
+  }
+}
+
+async function executeAndLog(
+  session: CliSession,
+  actions: CliActions,
+  nodes: readonly string[],
+  operator: OperatorTrigger,
+): Promise<ExitCode> {
+  const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   actions.setServiceStatus('inspecting the cluster');
   const outcome = await actions.startOrResume({
     nodes,
     targets: session.globals.targets,
+    schedule: session.globals.schedule,
     trigger: session.environment.startedByTimer ? { kind: 'timer' } : operator,
     dryRun: false,
     onWait: (findings, remainingMs) => {
@@ -51,7 +78,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   );
   await actions.flushListeners();
   // If the run was cancelled while its pause notification was being sent, the service continues in order to carry out the cancellation.
-  if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, operator);
+  if (outcome.kind === 'paused' && (await actions.isCancelled())) return executeAndLog(session, await session.connect(), nodes, operator);
   // A pause that the operator requested must not mark the unit as failed.
   const code = outcome.kind === 'paused' ? outcome.state.paused?.code : undefined;
   const exit = code === 'asked' || code === 'node.drained' ? Exit.ok : getOutcomeExitCode(outcome);
@@ -109,11 +136,13 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
         };
       return {
         level: 'err',
-        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.headline ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,
+        text: `nothing was started by the timer: run ${run} is waiting for ${paused === undefined ? 'you' : describePauseWaitCondition(paused.code)} (${paused?.headline ?? 'reason unknown'}); to continue it: proxroll resume; to cancel it: proxroll cancel`,
       };
     }
     case 'wait-cancelled':
       return { level: 'warning', text: 'nothing was started: the scheduled run was cancelled while it was waiting to start' };
+    case 'not-due':
+      return { level: 'info', text: 'nothing was started: no schedule is due' };
     case 'dry-run':
       return { level: 'info', text: `this was a dry run, so the following was not executed: ${outcome.refused}` };
     default:

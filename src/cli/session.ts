@@ -10,6 +10,8 @@ import type { NodeAndStageFilterOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
 import { toRebootOnlyConfig } from '../config/node-settings.ts';
 import { renderJson, type JsonType } from './json/json-type.ts';
+import { applyRunSchedule } from '../config/schedules.ts';
+import { assertScheduleDecidesScope, getScheduleSettingsOrThrow } from './schedule-option.ts';
 
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 const maxLineWidth = 110;
@@ -28,17 +30,18 @@ export class CliSession {
   constructor(readonly environment: CliEnvironment) {}
 
   /**
-   * Loads the configuration file and applies `--reboot-only` to it.
+   * Loads the configuration file and applies `--schedule` and `--reboot-only` to it.
    *
    * @throws InvalidConfigError with every problem in the file.
    */
   async config(): Promise<Config> {
-    const config = await this.#readConfigFile();
+    const written = await this.readConfigFile();
+    const config = applyRunSchedule(written, getScheduleSettingsOrThrow(written, this.globals.schedule));
     return this.globals.rebootOnly === true ? toRebootOnlyConfig(config) : config;
   }
 
   /** A connection gets the settings as they are in the file, because the inventory and the metrics describe the next regular run. */
-  async #readConfigFile(): Promise<Config> {
+  async readConfigFile(): Promise<Config> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded) return loaded.config;
     throw new InvalidConfigError(loaded.problems);
@@ -46,12 +49,12 @@ export class CliSession {
 
   /** Connects for a command that needs working Proxmox VE tools. */
   async connect(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.#readConfigFile(), 'cluster');
+    return this.environment.connect(this.globals, await this.readConfigFile(), 'cluster');
   }
 
   /** Connects for a command that needs only proxroll's saved files, such as journals, and not the Proxmox VE tools. */
   async connectForRecords(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.#readConfigFile(), 'records');
+    return this.environment.connect(this.globals, await this.readConfigFile(), 'records');
   }
 
   /**
@@ -64,13 +67,12 @@ export class CliSession {
     return this.environment.connect(this.globals, configSchema.parse({}), 'records');
   }
 
-  setRunScope(
-    { stage: stages, rebootOnly, renew, accept }: NodeAndStageFilterOptions & Pick<RunRequest, 'accept'>,
-    targets: readonly string[] = [],
-  ): void {
+  setRunScope(options: NodeAndStageFilterOptions & Pick<RunRequest, 'accept'>, targets: readonly string[] = []): void {
+    assertScheduleDecidesScope(options, targets);
+    const { schedule, stage: stages, rebootOnly, renew, accept } = options;
     this.globals = {
       ...this.globals,
-      ...omitUndefined({ stages, rebootOnly, renew, accept }),
+      ...omitUndefined({ schedule, stages, rebootOnly, renew, accept }),
       ...(targets.length === 0 ? {} : { targets }),
     };
   }
@@ -82,8 +84,8 @@ export class CliSession {
 
   /** Returns the options of this invocation that affect the run, which excludes `--debug`. */
   buildRunRequest(nodes: readonly string[]): RunRequest {
-    const { configFile, targets, stages, rebootOnly, renew } = this.globals;
-    return { nodes, ...omitUndefined({ configFile, targets, stages, rebootOnly, renew }) };
+    const { configFile, targets, schedule, stages, rebootOnly, renew } = this.globals;
+    return { nodes, ...omitUndefined({ configFile, targets, schedule, stages, rebootOnly, renew }) };
   }
 
   /** Returns the width and colour settings for text on stdout. */

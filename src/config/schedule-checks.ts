@@ -9,12 +9,12 @@ import {
 } from '../model/time/schedule.ts';
 import type { Config } from './schema.ts';
 
-export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'>;
+export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'> & Partial<Pick<Config, 'schedules'>>;
 
 export interface ScheduleIssue {
   /** An `error` means that runs do not start when the administrator expects them to. */
   readonly severity: 'error' | 'note';
-  readonly key: 'schedule' | 'windows' | 'time_zone';
+  readonly key: 'schedule' | 'schedules' | `schedules.${string}` | 'windows' | 'time_zone';
   readonly headline: string;
 }
 
@@ -26,8 +26,13 @@ export const enableTimerCommand = 'systemctl enable --now proxroll.timer';
 /** The timer is stopped for the change, because a running timer may fire at once when its times change. */
 const revertTimerCommand = 'systemctl stop proxroll.timer; systemctl revert proxroll.timer; systemctl start proxroll.timer';
 
-export function getConfiguredCalendars({ schedule, time_zone }: ScheduleConfig): readonly string[] {
-  return schedule.length === 0 ? [] : toCalendarExpressions(parseSchedule(schedule), time_zone);
+/** Lists the times of all schedules, because one timer fires for them all. The list is empty if the packaged time applies. */
+export function listConfiguredTimes({ schedule, schedules = {} }: ScheduleConfig): readonly string[] {
+  return [...schedule, ...Object.values(schedules).flatMap((entry) => entry.schedule)];
+}
+
+export function getConfiguredCalendars(config: ScheduleConfig): readonly string[] {
+  return toCalendarExpressions(parseSchedule(listConfiguredTimes(config)), config.time_zone);
 }
 
 export function isScheduleApplied(config: ScheduleConfig, { appliedCalendars }: TimerState): boolean {
@@ -46,7 +51,8 @@ function haveSameItems(first: readonly string[], second: readonly string[]): boo
 /** Lists the reasons why the timer does not follow the `schedule` setting. */
 export function findTimerIssues(config: ScheduleConfig, timer: TimerState): readonly ScheduleIssue[] {
   const issues: Omit<ScheduleIssue, 'key'>[] = [];
-  if (config.schedule.length > 0 && isTimerOverridden(timer))
+  const hasTimes = listConfiguredTimes(config).length > 0;
+  if (hasTimes && isTimerOverridden(timer))
     issues.push({
       severity: 'error',
       headline: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
@@ -57,9 +63,9 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
       severity: 'note',
       headline: 'the configured schedule has not been applied to proxroll.timer yet; to update it: proxroll config apply',
     });
-  if (!timer.isActive && config.schedule.length > 0)
+  if (!timer.isActive && hasTimes)
     issues.push({ severity: 'note', headline: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
-  return issues.map((issue) => ({ ...issue, key: 'schedule' }));
+  return issues.map((issue) => ({ ...issue, key: hasTimes && config.schedule.length === 0 ? 'schedules' : 'schedule' }));
 }
 
 function formatTimerTriggers({ calendars, hasIntervals }: TimerState): string {

@@ -69,7 +69,7 @@ export function limitMachineSettings(settings: MachineSettings, schedule: RunSch
     ...others,
     ...omitUndefined({
       upgrade: keepIfNarrower(upgradesByExtent, upgrade, schedule.upgrade),
-      reboot: keepIfNarrower(rebootsByExtent, reboot, schedule.reboot) ?? (schedule.reboot === 'never' ? 'never' : undefined),
+      reboot: keepIfNarrower(rebootsByExtent, reboot, schedule.reboot) ?? schedule.reboot,
     }),
   };
 }

@@ -31,7 +31,21 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
       );
   if (upgrade === 'none' && reboot === 'never' && nodeEntries.every(([, entry]) => (entry.reboot ?? reboot) === 'never'))
     addSchemaIssue(context, 'reboot', 'is set to never and upgrade is set to none, so a run would do nothing: change one of them');
-  if (upgrade_also.length > 0 && upgrade !== 'security' && nodeEntries.every(([, entry]) => entry.upgrade !== 'security'))
+  const schedules = Object.entries(config.schedules);
+  for (const [name, entry] of schedules)
+    if ((entry.upgrade ?? upgrade) === 'none' && entry.reboot === 'never')
+      addSchemaIssue(
+        context,
+        ['schedules', name, 'reboot'],
+        'is set to never and upgrade is set to none, so a run would do nothing: change one of them',
+      );
+  const hasSecuritySchedule = schedules.some(([, entry]) => entry.upgrade === 'security');
+  if (
+    upgrade_also.length > 0 &&
+    upgrade !== 'security' &&
+    !hasSecuritySchedule &&
+    nodeEntries.every(([, entry]) => entry.upgrade !== 'security')
+  )
     addSchemaIssue(context, 'upgrade_also', `has no effect with upgrade: ${upgrade}. Remove it, or set upgrade: security`);
 });
 

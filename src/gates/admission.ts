@@ -13,7 +13,7 @@ import { describePlanDifferences, computePlanDigest, limitPlanToReference, refer
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
-import { formatCommandWithTargets } from '../model/plan/targets.ts';
+import { formatCommandWithScope } from '../model/plan/targets.ts';
 import { listUnapprovedWork, type ApprovalSettings } from './approval-coverage.ts';
 import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
 
@@ -240,11 +240,14 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
     severity: 'blocker',
     subject: 'cluster',
     ...(approval === undefined
-      ? { headline: 'no plan is approved for the timer', evidence: '' }
+      ? {
+          headline: `no plan is approved for ${plan.schedule === undefined ? 'the timer' : `schedule ${plan.schedule.name}`}`,
+          evidence: '',
+        }
       : {
           headline: `the cluster has changed since plan ${approval.digest} was approved`,
           evidence: describeUnapprovedWork(plan, approval, config),
         }),
-    advice: `review the plan: proxroll ${formatCommandWithTargets('plan', plan.targets)}; then: proxroll approve ${isLimitedByApproval(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
+    advice: `review the plan: proxroll ${formatCommandWithScope('plan', plan)}; then: proxroll approve ${isLimitedByApproval(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
   };
 }

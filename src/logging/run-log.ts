@@ -289,12 +289,13 @@ function describeWave(
 function formatSelectedNodes({
   only,
   targets,
+  schedule,
   manualNode,
   rollback,
-}: Pick<RunState, 'only' | 'targets' | 'manualNode' | 'rollback'>): string {
+}: Pick<RunState, 'only' | 'targets' | 'schedule' | 'manualNode' | 'rollback'>): string {
   if (rollback !== undefined) return `, rolling ${rollback.node} back to ${formatRollbackTarget(rollback)}`;
   if (manualNode !== undefined) return `, draining ${manualNode}`;
-  return formatRunScope({ only, targets });
+  return `${schedule === undefined ? '' : `, schedule ${schedule.name}`}${formatRunScope({ only, targets })}`;
 }
 
 /** A drained node is the intended result of `proxroll drain`, so that pause is not logged as an error. */

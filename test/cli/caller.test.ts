@@ -94,3 +94,13 @@ test('does not carry the caller of a refused start over to the next start', asyn
   await service.runs();
   assert.doesNotMatch(service.log, /by alice/);
 });
+
+test('recognizes a start by either timer, although systemd keeps naming the one that fired first', async () => {
+  for (const [named, fired] of [
+    ['proxroll.timer', 'proxroll-queue.timer'],
+    ['proxroll-queue.timer', 'proxroll.timer'],
+  ] as const) {
+    const times: Readonly<Record<string, number>> = { [named]: 10, 'proxroll.service': 20, [fired]: 30 };
+    assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: named }, (unit) => Promise.resolve(times[unit] ?? 0)), true);
+  }
+});

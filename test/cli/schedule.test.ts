@@ -174,3 +174,14 @@ for (const command of ['check', 'apply'])
     assert.equal(exit, 2);
     assert.match(text, /systemd does not know the time zone US\/Eastern.* such as America\/New_York/);
   });
+
+test('gives the timer the times of all schedules, and not the packaged one', async () => {
+  const text = 'schedules: { guests: { schedule: daily 03:00 }, nodes: { schedule: [sat 04:00, daily 03:00] } }';
+  assert.deepEqual((await call(['config', 'apply'], text, packaged)).written, [['*-*-* 03:00:00', saturday]]);
+});
+
+test('reports an override of the timer, which no named schedule would follow', async () => {
+  const { exit, text } = await call(['config', 'check'], 'schedules: { nodes: { schedule: sat 04:00 } }', overridden);
+  assert.match(text, /:1:1: schedules: the timer does not follow the schedule, because \/etc\/override\.conf/);
+  assert.equal(exit, 2);
+});

@@ -106,6 +106,8 @@ export class SimulatedProgram {
   caller: string | undefined;
   /** If true, later starts of the service count as timer starts. */
   startedByTimer = false;
+  /** Each command that can take `--schedule`, and has no scope of its own, gets this schedule. */
+  schedule: string | undefined;
   /** The service is killed at this write to the state folder, counted from 1, and then started again. */
   killedAtWrite: number | undefined;
   /** The timer starts the service at this time. It is `undefined` while the timer is off. */
@@ -387,8 +389,16 @@ export class SimulatedProgram {
       demo: () => Promise.reject(new Error('no demo here')),
       ...person,
     };
-    return runValidatedCli(argv, environment);
+    return runValidatedCli(this.startedByTimer ? argv : addSchedule(argv, this.schedule), environment);
   }
+}
+
+function addSchedule(argv: readonly string[], schedule: string | undefined): readonly string[] {
+  const [command = '', ...options] = argv;
+  const isUnscoped = options.every((option) => ['--json', '--yes', '--now', '--service'].includes(option));
+  return schedule !== undefined && isUnscoped && ['plan', 'check', 'rehearse', 'run', 'approve'].includes(command)
+    ? [...argv, '--schedule', schedule]
+    : argv;
 }
 
 /** Picks the options of the run request that the simulated service is started with. */
@@ -399,7 +409,7 @@ function listForwardedOptions(request: string): readonly string[] {
       words.slice(0, index + 1).every((one) => /^[^-]/.test(one)) ||
       ['--now', '--reboot-only'].includes(word) ||
       [word, words[index - 1]].some((one) =>
-        ['--accept', '--node', '--stage', '--drain', '--plan', '--rollback', '--package', '--replace'].includes(one ?? ''),
+        ['--accept', '--node', '--stage', '--schedule', '--drain', '--plan', '--rollback', '--package', '--replace'].includes(one ?? ''),
       ),
   );
 }

@@ -12,6 +12,7 @@ import { toAgentExit, rethrowMachineBug } from '../../sim/rehearsal/simulated-ru
 import { setUpScenarioReporting } from './scenario-reporting.ts';
 import type { AgentMain } from '../../sim/scenario/runner.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
+import { requestNextScheduleTurn } from '../../src/engine/schedules/take-turns.ts';
 
 export const runProxrollAgent: AgentMain = async (ports, life) => {
   const config = configSchema.parse(life.config);
@@ -48,6 +49,9 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   });
   outward.onEnd(outcome);
   await outward.flush(life.stop.aborted);
+  await requestNextScheduleTurn(site, life.stop);
+  if (outcome.kind === 'needs-operator' && outcome.heldUp !== undefined)
+    life.say(`held up by the paused run: ${outcome.heldUp.join(', ')}`);
   if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);
   if (outcome.kind === 'blocked') life.say(`nothing was started: ${outcome.findings.filter(isBlockingFinding).length} findings against it`);
   if (outcome.kind === 'held') life.say(formatHoldStatus(outcome.hold));

@@ -36,8 +36,8 @@ type ReadUnitTimestamp = (unit: string, kind: 'Timer' | 'Unit', property: string
 
 /**
  * Returns whether a timer, rather than a user, started this service. The `TRIGGER_UNIT` variable does not prove that: once a timer has
- * started a service, systemd also sets the variable for every later manual start. Source: `unit_start` in src/core/unit.c of systemd 257,
- * confirmed by testing.
+ * started a service, systemd sets the variable to that timer for every later start, whether by hand or by another timer. Source:
+ * `unit_start` in src/core/unit.c of systemd 257, confirmed by testing.
  *
  * @param read Reads a systemd timestamp, in microseconds since boot.
  */
@@ -47,14 +47,15 @@ export async function wasStartedByTimer(
 ): Promise<boolean> {
   const timer = env['TRIGGER_UNIT'];
   if (timer === undefined) return false;
+  const timers = [...new Set([timer, 'proxroll.timer', 'proxroll-queue.timer'])];
   const times = [
-    read(timer, 'Timer', 'LastTriggerUSecMonotonic'),
     read('proxroll.service', 'Unit', 'InactiveEnterTimestampMonotonic'),
+    ...timers.map((unit) => read(unit, 'Timer', 'LastTriggerUSecMonotonic')),
   ] as const;
   // If systemd does not respond, a start by the timer is assumed. That is the safe choice, because the timer never resumes a run that is
   // waiting for the administrator.
-  const [triggered, ended] = await Promise.all(times).catch(() => [1, 0] as const);
-  return triggered > ended;
+  const [ended, ...triggered] = await Promise.all(times).catch(() => [0, 1] as const);
+  return triggered.some((time) => time > ended);
 }
 
 async function readUnitTimestamp(unit: string, kind: 'Timer' | 'Unit', property: string): Promise<number> {

@@ -17,7 +17,7 @@ import {
   sendControlRequest,
 } from '../../engine/lifecycle/control-requests.ts';
 import { clearRequester, readAndClearRequester, saveRequester } from '../../engine/lifecycle/requester.ts';
-import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
+import { readNewestStartAttempt, readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
 import { findUnfinishedRun, writeResumeMarker, removeResumeMarker, watchForChangedRun } from '../../engine/journal/stored-runs.ts';
@@ -66,6 +66,9 @@ import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { withApprovedVersions } from '../../engine/planning/approved-versions.ts';
 import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
+import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
+import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
+import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -79,6 +82,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   let findEndedRun: (() => Promise<string | undefined>) | undefined;
   /** Holds the id of the run that this process has asked a rollback to end. What it did before the handover is not shown. */
   let replacedRun: string | undefined;
+  // The service gets the runtime without a schedule, because the engine decides which one applies.
+  const forSchedule = (name = globals.schedule): Runtime => withSchedule(runtime, getScheduleSettingsOrThrow(runtime.config, name));
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
@@ -92,8 +97,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...metricsActions,
     setServiceStatus,
     check: async () => {
-      if (globals.targets !== undefined)
-        return discoverClusterAndBuildPlan(toReadOnlyRuntime(runtime), { nodes: [], targets: globals.targets });
+      if ((globals.targets ?? globals.schedule) !== undefined)
+        return discoverClusterAndBuildPlan(toReadOnlyRuntime(forSchedule()), { nodes: [], targets: globals.targets });
       const clusterState = await discoverCluster(runtime);
       const { nodes } = runtime.stages;
       return flagStalePackageLists(runtime, {
@@ -106,8 +111,16 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       });
     },
     checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
-    plan: async ({ nodes, targets = globals.targets, trigger = { kind: 'operator' }, asApproved = false, aheadMs, onRefresh }) => {
-      const planning = await withKernelPolicy(withoutMaintenanceWindows(runtime), trigger, undefined, aheadMs);
+    plan: async ({
+      nodes,
+      schedule,
+      targets = globals.targets,
+      trigger = { kind: 'operator' },
+      asApproved = false,
+      aheadMs,
+      onRefresh,
+    }) => {
+      const planning = await withKernelPolicy(withoutMaintenanceWindows(forSchedule(schedule)), trigger, undefined, aheadMs);
       const planned = await discoverClusterAndBuildPlan(
         asApproved ? await withApprovedVersions(planning, trigger) : planning,
         { nodes, targets },
@@ -117,7 +130,14 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
       const isFullPlan =
-        !isTrial && nodes.length === 0 && !targets && !globals.stages && !globals.rebootOnly && !globals.renew && !globals.accept;
+        !isTrial &&
+        nodes.length === 0 &&
+        !targets &&
+        !planned.plan.schedule &&
+        !globals.stages &&
+        !globals.rebootOnly &&
+        !globals.renew &&
+        !globals.accept;
       await savePlanByDigest(store, planned.plan, isFullPlan && !isLimitedByApproval(planned.plan) ? planned.findings : undefined);
       return planned;
     },
@@ -132,13 +152,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     fetchChangelogs: (plan) => fetchPlanChangelogs(localShell, plan, clock),
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
     readSavedPlan: (digest) => findPlanByDigest(store, digest),
-    readApproval: () => readApproval(store),
-    readApprovedPlan: () => readApprovedPlan(store),
-    readApprovedTargets: () => readApprovedTargets(store, runtime.config),
-    approve: (digest, reason) =>
+    readApproval: (schedule) => readApproval(store, schedule),
+    readApprovedPlan: (schedule) => readApprovedPlan(store, schedule),
+    readApprovedTargets: (schedule) => readApprovedTargets(store, forSchedule(schedule).config),
+    approve: (digest, reason, schedule) =>
       digest === undefined
-        ? deleteApproval(store)
-        : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }),
+        ? deleteApproval(store, schedule)
+        : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }, schedule),
     getNextTimerStart: async () => {
       const startsMs = await readNextTimerStart(localShell);
       return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasUpcomingRunAnnounced(store, startsMs) };
@@ -148,13 +168,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.cluster);
     },
     observe: () =>
-      recordPlanning(toReadOnlyRuntime(runtime), (recording) =>
+      recordPlanning(toReadOnlyRuntime(forSchedule()), (recording) =>
         discoverClusterAndBuildPlan(recording, { nodes: [], targets: globals.targets }),
       ),
     startOrResume: async (options) =>
       options.dryRun
         ? performDryRun(
-            mayIgnoreMaintenanceWindows(options.trigger) ? withoutMaintenanceWindows(runtime) : runtime,
+            mayIgnoreMaintenanceWindows(options.trigger) ? withoutMaintenanceWindows(forSchedule()) : forSchedule(),
             options,
             await findBlockingRun(actions),
           )
@@ -166,7 +186,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
             requester: (await readAndClearRequester(store)) ?? (caller === undefined ? { isDirectStart: true } : { by: caller }),
           }),
     reportKilledService: (signal, onEvent) => reportKilledService(runtime.ports, signal, onEvent, dependencies),
-    readLastStart: () => readLastStartAttempt(store),
+    readLastStart: (schedule) => readLastStartAttempt(store, schedule),
+    requestNextScheduleTurn: () => requestNextScheduleTurn(runtime, getStopSignal()),
     flushListeners: () => listener.flush(getStopSignal().aborted),
     startService: async ({ undrain, reason, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;
@@ -263,7 +284,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
    * ignores a request to start an active service, so the user would mistake the timer's run for their own.
    */
   async function assertTimerIsNotWaiting(): Promise<void> {
-    const start = await readLastStartAttempt(store);
+    const start = await readNewestStartAttempt(store);
     if (start?.state !== 'waiting' || !(await isServiceActive())) return;
     throw new CommandRefusedError(
       'nothing was started: a scheduled run is already waiting for failed checks to pass',

@@ -54,7 +54,10 @@ export function toReadOnlyRuntime(runtime: Runtime): Runtime {
  */
 export async function discoverClusterAndBuildPlan(
   runtime: Runtime,
-  { nodes, targets = [] }: { readonly nodes: readonly string[]; readonly targets?: readonly string[] | undefined },
+  {
+    nodes,
+    targets = runtime.config.runSchedule?.targets ?? [],
+  }: { readonly nodes: readonly string[]; readonly targets?: readonly string[] | undefined },
   onRefresh?: (machines: number) => void,
 ): Promise<PlanResult> {
   const initialState = await discoverCluster(runtime);

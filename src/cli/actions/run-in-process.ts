@@ -39,7 +39,7 @@ export async function executeRunInProcess(
       only: options.nodes,
       trigger: options.trigger,
       ...requester,
-      ...omitUndefined({ targets: options.targets, onWait: options.onWait }),
+      ...omitUndefined({ targets: options.targets, schedule: options.schedule, onWait: options.onWait }),
       stop,
       onEvent: (entry, state) => {
         options.onEvent(entry, state);
@@ -64,7 +64,7 @@ export async function executeRunInProcess(
   if (outcome.kind === 'needs-operator') await remindOfPausedRun(runtime.ports, listener, outcome.state, 'timer-start');
   else listener.onEnd(outcome);
   // The saved command-line options of the run (the run request) are kept if the run is, or may be, unfinished.
-  const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
+  const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator', 'not-due'].includes(outcome.kind);
   if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
   // If another process on this node holds the lock, the saved run request belongs to that process and must not be deleted.
   if (outcome.kind === 'busy' && outcome.holder !== localLockHolderDescription) await deleteUnusedRunRequest(runtime.ports.store, warn);

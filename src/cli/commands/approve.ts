@@ -12,8 +12,12 @@ import type { CliSession } from '../session.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { approvalOutput } from '../json/planning.ts';
+import { defaultScheduleName, getScheduleName } from '../../model/run/run-schedule.ts';
+import { findSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 interface ApproveOptions {
+  readonly schedule?: string;
   readonly withdraw?: true;
   readonly reason?: string;
   readonly yes?: true;
@@ -24,6 +28,7 @@ export function addApproveCommand(program: Command, session: CliSession): void {
   addReasonOption(program.command('approve'))
     .description('approve a plan for the next scheduled run')
     .argument('[digest]', 'the id of the plan, as printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
+    .option('--schedule <schedule>', 'approve the current plan of this schedule, or withdraw its approval; a plan id needs none')
     .option('--withdraw', 'withdraw the current approval')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the approval as JSON')
@@ -33,50 +38,78 @@ export function addApproveCommand(program: Command, session: CliSession): void {
 async function approve(
   session: CliSession,
   requestedDigest: string | undefined,
-  { withdraw, reason, yes, json }: ApproveOptions,
+  { schedule, withdraw, reason, yes, json }: ApproveOptions,
 ): Promise<void> {
   if (withdraw && reason !== undefined)
     throw new CommandRefusedError('--reason applies only to a new approval', '', 'proxroll approve --withdraw');
+  session.setRunScope(omitUndefined({ schedule }));
+  const config = await session.config();
   const actions = await session.connect();
   if (withdraw) {
-    await actions.approve(undefined);
+    await withdrawApprovals(actions, config, schedule);
     if (json) session.printJson(approvalOutput, { approved: false });
     else session.print('The approval was withdrawn.');
     return;
   }
+  if (requestedDigest === undefined && schedule === undefined) getScheduleToApproveFor(config, undefined);
   const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true));
   if (digest === undefined) return;
-  const { timer } = await session.config();
-  const { targets } = await approveSavedPlan(actions, digest, { timer }, reason);
+  const plan = await actions.readSavedPlan(digest);
+  if (plan !== undefined && schedule !== undefined && getScheduleName(plan) !== schedule)
+    throw new CommandRefusedError(
+      `nothing was approved: plan ${digest} was not made for schedule ${schedule}`,
+      '',
+      `show the plan of that schedule: proxroll plan --schedule ${schedule}`,
+    );
+  const { targets, schedule: own } = await approveSavedPlan(actions, digest, config, reason);
   if (json) session.printJson(approvalOutput, { approved: true, digest });
   else
     session.print(
-      `Plan ${digest} is approved for the next scheduled run${targets === undefined ? '' : `, which will cover ${describeTargets(targets)}`}.`,
+      `Plan ${digest} is approved for the next ${own === undefined ? 'scheduled run' : `run of schedule ${own.name}`}${targets === undefined ? '' : `, which will cover ${describeTargets(targets)}`}.`,
     );
-  if (timer === 'any-plan')
+  if (getScheduleToApproveFor(config, own?.name).config.timer === 'any-plan')
     session.printNotice(
-      'Scheduled runs currently start without approval. To require approval, add this to the configuration: timer: approved-plans',
+      `Scheduled runs currently start without approval. To require approval, add this to the configuration: ${own === undefined ? '' : `schedules.${own.name}.`}timer: approved-plans`,
     );
 }
 
+/** Without a name, no approval is left, so that a script of an earlier release still stops every run that needs one. */
+async function withdrawApprovals(actions: CliActions, config: Config, schedule: string | undefined): Promise<void> {
+  for (const name of schedule === undefined ? [defaultScheduleName, ...Object.keys(config.schedules)] : [schedule])
+    await actions.approve(undefined, undefined, name);
+}
+
+/** @throws CommandRefusedError if the timer has no such schedule, so that it would never run the plan. */
+function getScheduleToApproveFor(config: Config, name: string | undefined): Schedule {
+  const schedule = findSchedule(config, name ?? defaultScheduleName);
+  if (schedule !== undefined) return schedule;
+  const names = listSchedules(config).map((other) => other.name);
+  throw new CommandRefusedError(
+    `nothing was approved: ${name === undefined ? 'the timer runs only named schedules' : `there is no schedule ${name}`}`,
+    `the schedules are ${names.join(', ')}`,
+    `approve the plan of one of them, such as: proxroll approve --schedule ${names[0] ?? ''}`,
+  );
+}
+
 /**
- * Approves a saved plan for the timer.
+ * Approves a saved plan for the schedule that it was made for.
  *
  * @throws CommandRefusedError if the plan was not made on this node, or if the timer would not keep to its targets.
  */
-export async function approveSavedPlan(actions: CliActions, digest: string, config: Pick<Config, 'timer'>, reason?: string): Promise<Plan> {
+export async function approveSavedPlan(actions: CliActions, digest: string, config: Config, reason?: string): Promise<Plan> {
   const plan = await actions.readSavedPlan(digest);
   if (plan === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
     throw new CommandRefusedError(what, '', 'show the current plan: proxroll plan');
   }
-  if (plan.targets !== undefined && !triggerRequiresPlanApproval({ kind: 'timer' }, config))
+  const schedule = getScheduleToApproveFor(config, plan.schedule?.name);
+  if (plan.targets !== undefined && plan.schedule === undefined && !triggerRequiresPlanApproval({ kind: 'timer' }, config))
     throw new CommandRefusedError(
       `nothing was approved: plan ${digest} covers ${describeTargets(plan.targets)}`,
       'scheduled runs need no approval, so the next one patches everything',
       `set timer: approved-plans in the configuration, or run the plan yourself: ${formatProxrollCommand('run', { nodes: [], targets: plan.targets.requested, plan: digest })}`,
     );
-  await actions.approve(digest, reason);
+  await actions.approve(digest, reason, schedule.name);
   return plan;
 }
 
@@ -108,7 +141,7 @@ export async function getPlanApprovalStatus(
   config: Pick<Config, 'on_repository_change'>,
   plan: Plan,
 ): Promise<PlanApprovalStatus> {
-  const [approval, stored] = [await actions.readApproval(), await actions.readApprovedPlan()];
+  const [approval, stored] = [await actions.readApproval(plan.schedule?.name), await actions.readApprovedPlan(plan.schedule?.name)];
   if (approval === undefined || stored === undefined) return {};
   return isPlanApproved(plan, stored, config)
     ? { approval, admittedPlan: limitPlanToReference(stored, plan) }

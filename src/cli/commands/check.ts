@@ -8,7 +8,7 @@ import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { newRelease, oldRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
-import { addAcceptOption, addTargetsArgument } from '../options.ts';
+import { addScheduleOption, addAcceptOption, addTargetsArgument } from '../options.ts';
 import { formatReleaseAssessment } from '../release-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
@@ -20,6 +20,7 @@ import { checkOutput } from '../json/planning.ts';
 interface CheckOptions {
   readonly json?: true;
   readonly release?: number;
+  readonly schedule?: string;
   readonly accept?: readonly string[];
 }
 
@@ -33,13 +34,16 @@ export function addCheckCommand(program: Command, session: CliSession): void {
       `check whether the cluster is ready for Proxmox VE ${newRelease.pveMajor}, and print the commands for the upgrade`,
       parseRelease,
     );
-  addAcceptOption(addTargetsArgument(command), 'check as if the failed check with this id were overridden; can be repeated');
+  addAcceptOption(
+    addScheduleOption(addTargetsArgument(command)),
+    'check as if the failed check with this id were overridden; can be repeated',
+  );
   command.action(async (targets: readonly string[], options: CheckOptions) => {
-    const { json, release, accept } = options;
-    if (release !== undefined && targets.length > 0)
+    const { json, release, accept, schedule } = options;
+    if (release !== undefined && (targets.length > 0 || schedule !== undefined))
       throw new CommandRefusedError('--release checks the whole cluster, so it takes no targets', '', releaseCheckCommand);
     if (release !== undefined) return checkRelease(session, options);
-    session.setRunScope(omitUndefined({ accept }), targets);
+    session.setRunScope(omitUndefined({ accept, schedule }), targets);
     const actions = await session.connect();
     const result = await actions.check();
     const blockingRun = await findBlockingRun(actions);
@@ -53,7 +57,7 @@ export function addCheckCommand(program: Command, session: CliSession): void {
         ...omitUndefined({ targets: result.plan.targets }),
       });
     // No check says why a target would be skipped, so its plan is shown too.
-    else if (targets.length > 0)
+    else if (targets.length > 0 || schedule !== undefined)
       session.print(formatPlanWithFindings(findings, result.plan, session.textOptions(), await actions.readEarlierRuns('')));
     else {
       const summary = formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''));

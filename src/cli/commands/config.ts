@@ -27,6 +27,9 @@ import { applySchedule, findScheduleIssues } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { findHookProgramProblems } from '../actions/hook-programs.ts';
 import { configCheckOutput, settingsOutput } from '../json/setup.ts';
+import { resolveTargets } from '../../engine/targets/resolve-targets.ts';
+import { knownValue } from '../../model/query-result.ts';
+import { stageNames } from '../../config/sections/schedules.ts';
 
 export function addConfigCommand(program: Command, session: CliSession): void {
   const config = program.command('config').description('check or show the configuration');
@@ -91,6 +94,8 @@ function formatSudoersFile(user: string): string {
   ].join('\n');
 }
 
+type ClusterNames = KnownNodesAndGuests & { readonly selectable: readonly SelectableGuest[] };
+
 interface ConfigCheckResult {
   readonly problems: readonly ConfigProblem[];
   /** Warnings about settings that look suspicious but may be intended. */
@@ -104,7 +109,7 @@ async function checkParsedConfig(session: CliSession, config: Config): Promise<C
   const listIssues = (wanted: 'error' | 'note') =>
     issues
       .filter(({ severity }) => severity === wanted)
-      .map(({ key, headline }) => ({ file, ...findConfigKeyPosition(config, [key]), what: `${key}: ${headline}` }));
+      .map(({ key, headline }) => ({ file, ...findConfigKeyPosition(config, key.split('.')), what: `${key}: ${headline}` }));
   return { problems: [...listIssues('error'), ...problems], notes: [...listIssues('note'), ...notes] };
 }
 
@@ -113,7 +118,8 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
   const { environment, globals } = session;
   const file = globals.configFile ?? defaultConfigFile;
   const problems = [...(await checkSecretsAndReceivers(session, config)), ...(await findHookProgramProblems(config, file, environment))];
-  if (listNodeAndGuestReferences(config).length + listSelectorUses(config).length === 0) return { problems, notes: [] };
+  const hasTargets = Object.values(config.schedules).some(({ targets }) => targets !== undefined);
+  if (!hasTargets && listNodeAndGuestReferences(config).length + listSelectorUses(config).length === 0) return { problems, notes: [] };
   const clusterNames = await readClusterNames(environment);
   if (clusterNames === undefined)
     return {
@@ -125,10 +131,18 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
         },
       ],
     };
-  const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
+  const toConfigProblem = ({
+    path,
+    at,
+    what,
+  }: {
+    readonly path: readonly string[];
+    readonly at?: string;
+    readonly what: string;
+  }): ConfigProblem => {
     return {
       file,
-      ...findConfigKeyPosition(config, path),
+      ...findConfigKeyPosition(config, at === undefined ? path : [...path, at]),
       what: `${path.join('.')}: ${what}`,
     };
   };
@@ -146,10 +160,24 @@ async function checkReferences(session: CliSession, config: Config): Promise<Con
       ...problems,
       ...findBrokenConfigReferences(config, clusterNames).map(toConfigProblem),
       ...listUnmatched(false),
+      ...listScheduleTargetProblems(config, clusterNames).map(toConfigProblem),
       ...conflicts,
     ],
     notes: listUnmatched(true),
   };
+}
+
+function listScheduleTargetProblems(config: Config, { nodes, selectable }: ClusterNames) {
+  const candidates = { config, nodes, guests: knownValue(selectable), stages: [] };
+  return Object.entries(config.schedules).flatMap(([name, { targets = [] }]) =>
+    targets.flatMap((target, index) => {
+      const found = resolveTargets([target], candidates);
+      if (!('headline' in found)) return [];
+      const isStage = stageNames.some((stage) => stage === target);
+      const what = `${found.headline}: ${isStage ? `for that stage, write stages: [${target}]` : found.advice}`;
+      return [{ path: ['schedules', name, 'targets'], at: `${index}`, what }];
+    }),
+  );
 }
 
 /** Checks that the secrets can be read and the receivers can be reached. It sends no notifications. */
@@ -169,9 +197,7 @@ async function checkSecretsAndReceivers({ environment, globals }: CliSession, co
  * Reads the cluster's nodes and guests from `/etc/pve`. Returns `undefined` if this machine is not a Proxmox VE node or the user is not
  * root.
  */
-async function readClusterNames({
-  readText,
-}: Pick<CliEnvironment, 'readText'>): Promise<(KnownNodesAndGuests & { readonly selectable: readonly SelectableGuest[] }) | undefined> {
+async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>): Promise<ClusterNames | undefined> {
   const tryRead = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
   const queryFile = async <T>(query: Query<T>): Promise<T | undefined> => {
     const stdout = await tryRead(query.command.argv.at(-1) ?? '');

@@ -13,7 +13,14 @@ import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { listClosedWindowFindings } from '../../engine/safety/time-left.ts';
 import { Exit } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine } from '../file-arguments.ts';
-import { hasJsonOption, addAcceptOption, addNodeAndStageOptions, addTargetsArgument, type NodeAndStageFilterOptions } from '../options.ts';
+import {
+  addScheduleOption,
+  hasJsonOption,
+  addAcceptOption,
+  addNodeAndStageOptions,
+  addTargetsArgument,
+  type NodeAndStageFilterOptions,
+} from '../options.ts';
 import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
@@ -25,7 +32,7 @@ import { planDifferencesOutput, planOutput } from '../json/planning.ts';
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
   addAcceptOption(
-    addNodeAndStageOptions(addTargetsArgument(plan)),
+    addScheduleOption(addNodeAndStageOptions(addTargetsArgument(plan))),
     'plan a run that overrides the failed check with this id; can be repeated',
   )
     .option('--reboot-only', 'plan a run that installs nothing and only reboots')
@@ -55,7 +62,7 @@ async function showPlan(
   targets: readonly string[],
   { node = [], changes, json, ...scope }: PlanOptions,
 ): Promise<void> {
-  session.setRunScope(scope, targets);
+  session.setRunScope({ ...scope, node }, targets);
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
   // If there is an unfinished run, the package lists are not refreshed here, because that run refreshes them itself.

@@ -7,7 +7,7 @@ import { buildRehearsalJson, formatRehearsalReport } from '../../report/rehearsa
 import type { Terminal } from '../../report/terminal/terminal.ts';
 import { Exit, type ExitCode } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../file-arguments.ts';
-import { addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
+import { addScheduleOption, addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliActions } from '../interfaces.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
@@ -19,12 +19,13 @@ interface RehearseOptions {
   readonly everySingleFault?: true;
   readonly seed?: number;
   readonly save?: string;
+  readonly schedule?: string;
   readonly scenario?: string;
   readonly json?: true;
 }
 
 export function addRehearseCommand(program: Command, session: CliSession): void {
-  addTargetsArgument(program.command('rehearse'))
+  addScheduleOption(addTargetsArgument(program.command('rehearse')))
     .description('simulate a run on a copy of this cluster, optionally with failures; changes nothing')
     .option('--fail <words>', "inject a failure, such as 'pve2 never-returns'; can be repeated", collectRepeatedOption)
     .addOption(new Option('--every-single-fault', 'repeat the simulation once for every possible fault at every step').conflicts('fail'))
@@ -33,10 +34,12 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     .option('--scenario <file>', 'simulate the scenario in this file instead of this cluster; works on any machine')
     .option('--json', 'print the full result as JSON')
     .action(async (targets: readonly string[], options: RehearseOptions) => {
-      const { json, save, scenario } = options;
+      const { json, save, scenario, schedule } = options;
+      if (scenario !== undefined && schedule !== undefined)
+        throw new CommandRefusedError('--scenario takes no schedule', '', `write it into ${scenario}, under the key schedule`);
       if (scenario !== undefined && targets.length > 0)
         throw new CommandRefusedError('--scenario takes no targets', '', `write them into ${scenario}, under the key targets`);
-      session.setRunScope({}, targets);
+      session.setRunScope(omitUndefined({ schedule }), targets);
       const report = await runRehearseCommand(session, options);
       const { scenarioText } = report;
       if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report));
@@ -108,7 +111,7 @@ export async function runRehearseCommand(
   try {
     const setup =
       scenario === undefined
-        ? await prepareClusterRehearsal(await observeCluster(session), await session.config(), seed ?? 0)
+        ? await prepareClusterRehearsal(await observeCluster(session), await session.readConfigFile(), seed ?? 0)
         : await prepareScenarioRehearsal(await readScenario(session, scenario), scenario, seed);
     const { nodes, guests = {} } = setup.scenario.world;
     if (Object.keys(guests).length > largeClusterGuestCount)

@@ -13,6 +13,7 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import {
+  addScheduleOption,
   addAcceptOption,
   addNodeAndStageOptions,
   addReasonOption,
@@ -54,7 +55,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .command('run')
     .description('show the plan, ask for confirmation, then start the run and show its progress')
     .option('--dry-run', 'show the steps of a run without changing anything');
-  addReasonOption(addAcceptOption(addNodeAndStageOptions(addTargetsArgument(run))))
+  addReasonOption(addAcceptOption(addScheduleOption(addNodeAndStageOptions(addTargetsArgument(run)))))
     .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
     .option('--now', 'ignore the maintenance windows for this run')
     .option('--reboot-only', 'only reboot: every node, and the guests that need it')
@@ -125,7 +126,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     throw new CommandRefusedError(
       `not started: ${json === true ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
       '',
-      session.globals.targets === undefined
+      (session.globals.targets ?? session.globals.schedule) === undefined
         ? 'to start the run without confirmation, use proxroll run --yes or systemctl start proxroll'
         : `to start the run without confirmation: ${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`,
     );

@@ -11,7 +11,7 @@ import {
 } from '../../model/plan/plan.ts';
 import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import type { MachineStep, Step } from '../../model/plan/step.ts';
-import type { RunTargets, TargetMachine } from '../../model/plan/targets.ts';
+import type { RunTargets, TargetMachine, UnusableTarget } from '../../model/plan/targets.ts';
 import {
   advice,
   boolean,
@@ -30,6 +30,7 @@ import {
 } from './json-type.ts';
 import { guestFields, machineField, machineTitle } from './machines.ts';
 import { packageSet, withheldUpdate } from './packages.ts';
+import type { RunSchedule } from '../../model/run/run-schedule.ts';
 
 type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[number];
 
@@ -213,6 +214,25 @@ const targetMachine = object<TargetMachine>({
   name: [machineTitle, 'The name in plans and logs.'],
 });
 
+const unusableTarget = object<UnusableTarget>({
+  target: [text, 'The target as it is configured.'],
+  why: [text, 'Why it cannot be used.'],
+});
+
+const runSchedule = named(
+  'Schedule',
+  'A named schedule, with the settings that it overrides.',
+  object<RunSchedule>({
+    name: [text, 'Its name under `schedules`.'],
+    targets: [optional(texts), 'Its targets.'],
+    stages: [optional(texts), 'Its stages.'],
+    upgrade: [optional(oneOf('full', 'security', 'none')), 'What it installs.'],
+    reboot: [optional(oneOf('when-needed', 'always', 'never')), 'When it reboots a machine.'],
+    windows: [optional(texts), 'When it may patch.'],
+    timer: [optional(oneOf('any-plan', 'approved-plans')), 'Whether it needs an approved plan.'],
+  }),
+);
+
 const targets = named(
   'Targets',
   'What the targets of a command meant.',
@@ -221,6 +241,7 @@ const targets = named(
     nodes: [texts, 'The nodes among them.'],
     machines: [list(targetMachine), 'The guests and other machines among them.'],
     unpatchedGuests: [texts, 'The guests that match a target, but are not selected for patching.'],
+    unusable: [optional(list(unusableTarget)), 'The targets of a schedule that are left out, for example because they no longer exist.'],
   }),
 );
 
@@ -237,6 +258,7 @@ export const plan = named(
     moves: [optional(migrationSummary), 'A summary of the migrations.'],
     hooks: [optional(list(plannedHook)), 'The hooks that the run calls.'],
     targets: targetsField,
+    schedule: [optional(runSchedule), 'The named schedule with whose settings the plan was made.'],
     manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
     replaces: [optional(replacedRun), 'The unfinished run that a rollback ends first.'],
     kernelDecisions: [optional(kernelDecisions), 'What was decided about new kernels.'],

@@ -227,7 +227,7 @@ export const notStartedOutput = named(
   'NotStarted',
   'The command started no run.',
   objectWithChanged<NotStarted>(false, {
-    outcome: [oneOf('dry-run', 'nothing-to-do', 'blocked', 'busy', 'held', 'wait-cancelled'), 'Why not.'],
+    outcome: [oneOf('dry-run', 'nothing-to-do', 'blocked', 'busy', 'held', 'wait-cancelled', 'not-due'), 'Why not.'],
     findings: [optional(findings), 'The results of the checks.'],
     plan: [optional(plan), 'What a run would do.'],
     digest: [optional(text), 'The id of the current plan, if it is not the one that `--plan` named.'],

@@ -33,7 +33,12 @@ import { withUndrainAdvice } from './undrain-request.ts';
 import { readTimeline } from '../journal/timeline.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
-export type RunExecutionResult =
+export type RunExecutionResult = RunEnding & {
+  /** The named schedule that was to start. */
+  readonly schedule?: string;
+};
+
+type RunEnding =
   | { readonly kind: 'finished' | 'paused'; readonly state: RunState }
   /** The local node is shutting down for its reboot. The next process continues the run. */
   | { readonly kind: 'leaving'; readonly state: RunState }
@@ -44,7 +49,14 @@ export type RunExecutionResult =
   /** The scheduled run was not started, because an administrator has put the cluster on hold. */
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   /** The timer did not resume this paused run, because it needs an operator's decision; or the run is waiting for `proxroll undrain`. */
-  | { readonly kind: 'needs-operator'; readonly state: RunState }
+  | {
+      readonly kind: 'needs-operator';
+      readonly state: RunState;
+      /** The schedules that wait for this run. If there are any, the run may also be waiting for its own window. */
+      readonly heldUp?: readonly string[];
+    }
+  /** The timer has fired, but every start of a schedule has been dealt with already. */
+  | { readonly kind: 'not-due' }
   /** A scheduled run was cancelled while it was still waiting for a blocking problem to clear. */
   | { readonly kind: 'wait-cancelled' };
 
@@ -53,6 +65,8 @@ export interface RunOptions {
   readonly only: readonly string[];
   /** The targets from the command line. They are ignored when a run is resumed. */
   readonly targets?: readonly string[];
+  /** The name given with `--schedule`. It is ignored when a run is resumed, and when the timer starts one. */
+  readonly schedule?: string;
   /** Says whether the systemd timer or an operator starts the run. Timer runs must meet stricter conditions, which `admitRun` defines. */
   readonly trigger: RunTrigger;
   /** The user who starts or resumes the run, if known. */

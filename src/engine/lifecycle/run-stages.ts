@@ -178,7 +178,7 @@ export async function buildFullPlan(
     skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
   const hooks = listPlannedHooks(full, cluster, runtime);
-  return hooks.length === 0 ? full : { ...full, hooks };
+  return { ...full, ...omitUndefined({ hooks: hooks.length === 0 ? undefined : hooks, schedule: runtime.config.runSchedule }) };
 }
 
 /**

@@ -33,6 +33,10 @@ import { beginRun } from './begin-run.ts';
 import { resumeRun } from './resume-run.ts';
 import { isHandedOver } from './release-run.ts';
 import { withApprovedVersions } from '../planning/approved-versions.ts';
+import { explainUnknownSchedule, withSchedule } from '../schedules/apply-schedule.ts';
+import { takeScheduleTurn } from '../schedules/take-turns.ts';
+import { findSchedule } from '../../config/schedules.ts';
+import type { RunSchedule } from '../../model/run/run-schedule.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -52,18 +56,30 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
   if (localLock === 'busy') return { kind: 'busy', holder: localLockHolderDescription };
   try {
     const startedAtMs = ports.clock.now();
-    const outcome = await startOrResumeLocked(runtime, options);
+    const turn = await takeScheduleTurn(runtime, options.trigger);
+    if (turn.kind === 'not-due') return turn;
+    const schedule = options.trigger.kind === 'timer' ? turn.schedule : findSchedule(runtime.config, options.schedule ?? '')?.settings;
+    const outcome = await startOrResumeLocked(runtime, options, schedule, turn.heldUp);
     if (outcome.kind === 'blocked' || outcome.kind === 'busy') {
       const findings = outcome.kind === 'blocked' ? outcome.findings : [createBusyFinding(outcome.holder)];
-      await saveLastStartAttempt(ports.store, 'refused', options.trigger, startedAtMs, findings);
+      await saveLastStartAttempt(ports.store, 'refused', options.trigger, startedAtMs, findings, schedule?.name);
     }
-    return outcome;
+    return { ...outcome, ...omitUndefined({ schedule: schedule?.name }) };
   } finally {
     await localLock.release();
   }
 }
 
-async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promise<RunExecutionResult> {
+/**
+ * @param schedule - The settings of a new run. An unfinished run keeps its own.
+ * @param heldUp - The schedules that have to wait, because the timer cannot resume the paused run now.
+ */
+async function startOrResumeLocked(
+  runtime: Runtime,
+  options: RunOptions,
+  schedule: RunSchedule | undefined,
+  heldUp: readonly string[] | undefined,
+): Promise<RunExecutionResult> {
   const { store } = runtime.ports;
   const undrain = await readAndClearUndrainRequest(store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
@@ -75,7 +91,8 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   if (run?.drainedNode !== undefined && run.cancelling === undefined) await removeStaleResumeMarker(store);
   const verdict = admitRun({ trigger, config: runtime.config, hold, run });
   if (verdict.kind === 'held') return verdict;
-  if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
+  if ((verdict.kind === 'needs-operator' || heldUp !== undefined) && unfinished !== undefined)
+    return { kind: 'needs-operator', state: unfinished, ...omitUndefined({ heldUp }) };
   if (unfinished !== undefined && (await isCancelled(store, unfinished))) {
     const outcome = await resumeRun(withManualNode(runtime, unfinished.manualNode), options, unfinished, 'cancel');
     return outcome.kind === 'abandoned' ? describeEndedRun(outcome.state) : outcome;
@@ -94,7 +111,8 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
     return replacing === undefined
       ? handOverRun(runtime, options, unfinished, unfinished.handover)
       : replaceRunWithRollback(runtime, options, replacing, unfinished);
-  const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(runtime) : runtime;
+  const scheduled = withSchedule(runtime, unfinished === undefined ? schedule : unfinished.schedule);
+  const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(scheduled) : scheduled;
   const admitted = await withApprovedVersions(await withKernelPolicy(timed, trigger, unfinished), trigger, unfinished);
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');
   // A request left over from an earlier run must not affect this run. Any later one is meant for it.
@@ -102,6 +120,12 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
   if (trigger.kind === 'timer') return beginPatchRun(admitted, options);
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);
+  // A schedule that has been removed since the command was typed must not turn into a run for everything.
+  if (options.schedule !== undefined && findSchedule(runtime.config, options.schedule) === undefined)
+    return refuseStart(
+      { check: 'config-names', severity: 'blocker', subject: 'cluster', ...explainUnknownSchedule(options.schedule, runtime.config) },
+      options,
+    );
   if (rollback !== undefined) return beginRollback(runtime, options, rollback);
   if (trigger.drain !== undefined) return beginRun(withManualNode(admitted, trigger.drain), { ...options, only: [trigger.drain] });
   return beginPatchRun(admitted, options);
@@ -109,7 +133,7 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
 
 async function beginPatchRun(runtime: Runtime, options: RunOptions): Promise<RunExecutionResult> {
   const approved = options.trigger.kind === 'timer' ? await readApprovedTargets(runtime.ports.store, runtime.config) : undefined;
-  const targets = options.targets ?? approved ?? [];
+  const targets = runtime.config.runSchedule?.targets ?? options.targets ?? approved ?? [];
   if (targets.length === 0) return beginRun(withRebootsOfNamedNodes(runtime, options.only), options);
   const limited = applyTargets(runtime, targets, options.only, await runtime.stages.nodes.discover(runtime));
   if (!('headline' in limited)) return beginRun(limited, { ...options, only: limited.targets.nodes });

@@ -30,7 +30,7 @@ import type { MachinePatchStage } from '../runtime.ts';
 import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
-import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -73,7 +73,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     else break;
   }
   if (errors.length > 0) throw errors[0];
-  const retry = `proxroll ${formatCommandWithTargets('run', context.state().targets)}`;
+  const retry = `proxroll ${formatCommandWithScope('run', context.state())}`;
   const why = `too many machines have failed: ${listFailedMachines(machinePlans, context).join(', ')}; next: fix them, then: ${retry}`;
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans)

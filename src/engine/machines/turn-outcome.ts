@@ -15,7 +15,7 @@ import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { hasUpdateCommandFailed, listRejectedInstallNotes, listRemainingWorkNotes } from './remaining-work.ts';
 import { getStepStatus, isRestartStep, isStepOfKind, listTurnSteps } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
-import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../journal/machine-changes.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
@@ -108,7 +108,7 @@ function judgeFailedRestart(step: MachineStep, { code }: PauseError, context: Ru
 
 /** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */
 function toFailureReason({ draft }: PauseError, context: RunContext): PauseReason {
-  return toPauseReason(draft, `proxroll ${formatCommandWithTargets('run', context.state().targets)}`);
+  return toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
 }
 
 /** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */

@@ -29,6 +29,7 @@ import { getConfiguredWindowStatus } from './time-left.ts';
 import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../steps/wait.ts';
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
+import { getAppliedScheduleName } from '../../config/schedules.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -54,6 +55,7 @@ const maxPollMs = 60_000;
 export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
   const { store, clock } = runtime.ports;
   const { trigger } = options;
+  const schedule = getAppliedScheduleName(runtime.config);
   const startedAtMs = clock.now();
   const startMs = clock.elapsed();
   let transientMs = startMs;
@@ -78,7 +80,7 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
     const verdict = decide({ findings: observation.findings });
     if (verdict.kind !== 'undecided' || !triggerRequiresPlanApproval(trigger, runtime.config)) return verdict;
     observation = await observeWithPlan(runtime, options, observation);
-    return decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store) });
+    return decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store, schedule) });
   };
   const isCancelled = async () => options.stop.aborted || (await readControlRequest(store)) !== 'nothing';
   const poll = async (): Promise<PollResult<RunStartDecision>> => {
@@ -97,7 +99,7 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
     const reasons = verdict.findings.map(({ headline }) => headline).join('; ');
     if (reasons !== reported) {
       reported = reasons;
-      await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings);
+      await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings, schedule);
       options.onWait?.(verdict.findings, verdict.remainingMs);
     }
     // A problem that was found during planning can only be rechecked by refreshing all package lists, so the longest interval is used.
@@ -111,7 +113,7 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
   );
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') {
     await clearControlRequest(store);
-    await clearLastStartAttempt(store);
+    await clearLastStartAttempt(store, schedule);
   }
   return decision;
 }
@@ -155,7 +157,8 @@ async function observeWithPlan(
   const plan = await buildFullPlan(runtime, cluster, only);
   // The web UI offers to start the newest full plan. A manual run's plan is not one, because it may use other options or another
   // configuration file. Nor is a plan that leaves out unapproved updates.
-  const isFullPlan = trigger.kind === 'timer' && only.length === 0 && runtime.onlyStages === undefined && runtime.targets === undefined;
+  const isFullPlan =
+    trigger.kind === 'timer' && only.length === 0 && (runtime.onlyStages ?? runtime.targets ?? runtime.config.runSchedule) === undefined;
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isLimitedByApproval(plan) ? findings : undefined);
   return { run, cluster, findings, plan };
 }

@@ -5,7 +5,10 @@ import type { SkippedMachine } from '../../model/plan/plan.ts';
 import { listTargetsOfStage, type RunTargets } from '../../model/plan/targets.ts';
 import { formatList } from '../../model/text/format.ts';
 import { excludeAllNodes, listStageNames, type NodePatchStage, type Runtime, withRebootsOfNamedNodes } from '../runtime.ts';
-import { resolveTargets, type TargetProblem } from './resolve-targets.ts';
+import { resolveScheduleTargets, resolveTargets, type TargetProblem } from './resolve-targets.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatConfigKeyWithLocation } from '../../config/source.ts';
+import { getAppliedScheduleName } from '../../config/schedules.ts';
 
 type TargetedRuntime = Runtime & { readonly targets: RunTargets };
 
@@ -21,13 +24,17 @@ export function applyTargets(
   cluster: Pick<ClusterState, 'nodes' | 'guests'>,
 ): TargetedRuntime | TargetProblem {
   const { config, stages, onlyStages, renew } = runtime;
-  const targets = resolveTargets([...nodes.map((node) => `node:${node}`), ...words], {
+  const resolve = config.runSchedule === undefined ? resolveTargets : resolveScheduleTargets;
+  const targets = resolve([...nodes.map((node) => `node:${node}`), ...words], {
     config,
     nodes: cluster.nodes.map(({ name }) => name),
     guests: cluster.guests,
     stages: listStageNames(stages).map(formatStageName),
   });
-  if ('headline' in targets) return targets;
+  if ('headline' in targets)
+    return config.runSchedule === undefined
+      ? targets
+      : { ...targets, advice: formatScheduleTargetsAdvice(config, config.runSchedule.name) };
   if (renew === true)
     return { headline: 'a run with targets renews no certificates', evidence: '', advice: 'use either targets or --renew, but not both' };
   const all = [...targets.nodes.map((name) => ({ stage: stages.nodes.name, name })), ...targets.machines];
@@ -56,9 +63,16 @@ function limitNodeStage(stage: NodePatchStage, targets: RunTargets): NodePatchSt
     plan: (cluster, config) => {
       const plan = stage.plan(cluster, config, targets.nodes);
       const skippedNodes = plan.skippedMachines.filter(({ subject }) => targets.nodes.includes(subject));
-      return { ...plan, targets, skippedMachines: [...skippedNodes, ...targets.unpatchedGuests.map(describeUnpatchedGuest)] };
+      const remedy = formatScheduleTargetsAdvice(config, getAppliedScheduleName(config));
+      const unusable = (targets.unusable ?? []).map(({ target, why }) => ({ subject: `target ${target}`, why, remedy }));
+      const skippedMachines = [...skippedNodes, ...targets.unpatchedGuests.map(describeUnpatchedGuest), ...unusable];
+      return { ...plan, targets, skippedMachines };
     },
   };
+}
+
+function formatScheduleTargetsAdvice(config: Config, schedule: string): string {
+  return `correct ${formatConfigKeyWithLocation(config, ['schedules', schedule, 'targets'])}; for details: proxroll config check`;
 }
 
 function describeUnpatchedGuest(subject: string): SkippedMachine {

@@ -1,9 +1,9 @@
 /** Decides which nodes, guests and other machines the targets on the command line mean. A target never adds a guest to what is patched. */
-import { decideGuestSelection, findGuestConfigByVmid } from '../../config/guest-patching.ts';
+import { type PatchCandidate, decideGuestSelection, findGuestConfigByVmid } from '../../config/guest-patching.ts';
 import { findMachineConfigByVmid, isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
-import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { formatGuestSelector, hasTag, matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { RunTargets, TargetMachine } from '../../model/plan/targets.ts';
 import type { QueryResult } from '../../model/query-result.ts';
@@ -13,11 +13,13 @@ import { formatList } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 
+type TargetGuest = PatchCandidate & { readonly node?: string };
+
 /** Everything that a target can name. */
 export interface TargetCandidates {
   readonly config: Pick<Config, 'guests' | 'machines'>;
   readonly nodes: readonly string[];
-  readonly guests: QueryResult<readonly GuestFacts[]>;
+  readonly guests: QueryResult<readonly TargetGuest[]>;
   /** The names of the stages, which users may mistake for targets. */
   readonly stages: readonly string[];
 }
@@ -27,7 +29,7 @@ export type TargetProblem = Pick<Finding, 'headline' | 'evidence' | 'advice'>;
 /** One possible meaning of a name. `target` is a spelling that has only this meaning. */
 type Meaning = { readonly title: string; readonly target: string } & (
   | { readonly kind: 'node'; readonly node: string }
-  | { readonly kind: 'guest'; readonly guest: GuestFacts }
+  | { readonly kind: 'guest'; readonly guest: PatchCandidate }
   | { readonly kind: 'machine'; readonly machine: TargetMachine }
 );
 
@@ -49,6 +51,17 @@ export function resolveTargets(words: readonly string[], candidates: TargetCandi
     machines: [...machines].sort(([a], [b]) => compareNamesNaturally(a, b)).map(([, machine]) => machine),
     unpatchedGuests: sortWithoutDuplicates(parts.flatMap(({ unpatchedGuests }) => unpatchedGuests)),
   };
+}
+
+/** A schedule outlives its machines, so a target that cannot be used only drops out. If none is left, the first problem is returned. */
+export function resolveScheduleTargets(words: readonly string[], candidates: TargetCandidates): RunTargets | TargetProblem {
+  const unusable = words.flatMap((target) => {
+    const resolved = resolveTargets([target], candidates);
+    return 'headline' in resolved ? [{ target, why: resolved.headline }] : [];
+  });
+  const usable = words.filter((word) => !unusable.some(({ target }) => target === word));
+  const targets = resolveTargets(usable.length === 0 ? words : usable, candidates);
+  return 'headline' in targets || unusable.length === 0 ? targets : { ...targets, unusable };
 }
 
 function sortWithoutDuplicates(names: readonly string[]): readonly string[] {
@@ -78,7 +91,7 @@ function listMeanings(word: string, selector: GuestSelector | undefined, candida
   const isNamed = (prefix: string, name: string) => word === name || word === `${prefix}:${name}`;
   const nodes = candidates.nodes.filter((node) => isNamed('node', node));
   const matching = selector === undefined || selector.kind === 'all' ? [] : listMatchingGuests(selector, candidates);
-  const guests = new Set(matching.filter(({ template }) => !template));
+  const guests = new Set(matching.filter(({ template }) => template !== true));
   const machines: Meaning[] = [];
   for (const [name, entry] of Object.entries(candidates.config.machines)) {
     if (!isNamed('machine', name)) continue;
@@ -87,7 +100,7 @@ function listMeanings(word: string, selector: GuestSelector | undefined, candida
     if (guest === undefined) machines.push({ kind: 'machine', machine, title: `machines.${name}`, target: `machine:${name}` });
     else guests.add(guest);
   }
-  const toMeaning = (guest: GuestFacts): Meaning => ({ kind: 'guest', guest, title: formatGuestTitle(guest), target: `${guest.vmid}` });
+  const toMeaning = (guest: PatchCandidate): Meaning => ({ kind: 'guest', guest, title: formatGuestTitle(guest), target: `${guest.vmid}` });
   const meanings = [
     ...nodes.map((node): Meaning => ({ kind: 'node', node, title: `node ${node}`, target: `node:${node}` })),
     ...[...guests].sort((a, b) => a.vmid - b.vmid).map(toMeaning),
@@ -100,7 +113,7 @@ function listMeanings(word: string, selector: GuestSelector | undefined, candida
 function resolveGroup(selector: GuestSelector, candidates: TargetCandidates): RunTargets | TargetProblem {
   const word = formatGuestSelector(selector);
   if (!candidates.guests.known) return explainUnlistedGuests(word, candidates.guests.why);
-  const guests = listMatchingGuests(selector, candidates).filter(({ template }) => !template);
+  const guests = listMatchingGuests(selector, candidates).filter(({ template }) => template !== true);
   if (guests.length === 0) return explainEmptyGroup(selector, candidates);
   const machines = guests.flatMap((guest) => toTargetMachine(guest, candidates) ?? []);
   const unpatchedGuests = sortWithoutDuplicates(guests.filter((guest) => !toTargetMachine(guest, candidates)).map(formatGuestTitle));
@@ -118,26 +131,27 @@ function resolveGroup(selector: GuestSelector, candidates: TargetCandidates): Ru
   };
 }
 
-function listGuests({ guests }: TargetCandidates): readonly GuestFacts[] {
+function listGuests({ guests }: TargetCandidates): readonly TargetGuest[] {
   return guests.known ? guests.value : [];
 }
 
-function listMatchingGuests(selector: GuestSelector, candidates: TargetCandidates): readonly GuestFacts[] {
+function listMatchingGuests(selector: GuestSelector, candidates: TargetCandidates): readonly PatchCandidate[] {
   return listGuests(candidates).filter((guest) => matchGuestSelector(selector, guest) === 'match');
 }
 
 /** Returns `undefined` if the configuration does not select the guest. For any other obstacle, the guest's stage gives the reason. */
-function toTargetMachine(guest: GuestFacts, { config }: TargetCandidates): TargetMachine | undefined {
+function toTargetMachine(guest: PatchCandidate, { config }: TargetCandidates): TargetMachine | undefined {
   const name = formatGuestTitle(guest);
   if (findMachineConfigByVmid(config, guest.vmid) !== undefined) return { stage: 'machines', name };
   const isSelected =
     guest.name === '' ? decideGuestSelection(config, guest).kind !== 'unselected' : isGuestConfiguredForPatching(config, guest);
-  return isSelected && !guest.template ? { stage: 'guests', name } : undefined;
+  return isSelected && guest.template !== true ? { stage: 'guests', name } : undefined;
 }
 
-function explainUnpatchedGuest(guest: GuestFacts, { config }: TargetCandidates): TargetProblem {
+function explainUnpatchedGuest(guest: PatchCandidate, { config }: TargetCandidates): TargetProblem {
   const title = formatGuestTitle(guest);
-  if (guest.template) return { headline: `${title} is a template`, evidence: 'only running guests are patched', advice: seeGuests };
+  if (guest.template === true)
+    return { headline: `${title} is a template`, evidence: 'only running guests are patched', advice: seeGuests };
   const headline = `the configuration does not select ${title} for patching`;
   const { vmid } = guest;
   const name = guest.name === '' ? 'NAME' : guest.name;
@@ -180,7 +194,7 @@ function explainUnlistedGuests(word: string, why: string): TargetProblem {
 function explainEmptyGroup(selector: GuestSelector, candidates: TargetCandidates): TargetProblem {
   const headline = `no guest matches the target ${formatGuestSelector(selector)}`;
   if (selector.kind === 'type') return { headline, evidence: '', advice: seeGuests };
-  const guests = listGuests(candidates).filter(({ template }) => !template);
+  const guests = listGuests(candidates).filter(({ template }) => template !== true);
   const used = sortWithoutDuplicates(guests.flatMap(({ tags, pool }) => (selector.kind === 'tag' ? tags : (pool ?? []))));
   return {
     headline,
@@ -199,7 +213,9 @@ function explainUnknownTarget(word: string, selector: GuestSelector | undefined,
   const shown = toSingleLine(word, 100);
   if (selector !== undefined && !candidates.guests.known) return explainUnlistedGuests(shown, candidates.guests.why);
   const guests = listGuests(candidates);
-  const silentNodes = sortWithoutDuplicates(guests.flatMap(({ name, node }) => (name === '' && selector?.kind === 'name' ? [node] : [])));
+  const silentNodes = sortWithoutDuplicates(
+    guests.flatMap(({ name, node }) => (name === '' && selector?.kind === 'name' ? (node ?? []) : [])),
+  );
   const suggestion = suggestTarget(word, candidates);
   return {
     headline: `no node, guest or machine matches the target ${shown}`,

@@ -30,6 +30,7 @@ import { describePossibleRestart, limitPossibleRestarts } from './possible-resta
 import { describeTargets } from './targets.ts';
 import { getDrainScope } from './drain-scope.ts';
 import { translateLegacyNodePlans } from './legacy-node-plans.ts';
+import { describeRunSchedule } from '../run/run-schedule.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -49,10 +50,14 @@ interface PlanFact {
 
 type MachineFact = Omit<PlanFact, 'about'>;
 
-function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], targets, replaces }: Plan): readonly PlanFact[] {
+function listPlanFacts({ nodePlans, machines = [], skippedMachines, hooks = [], targets, schedule, replaces }: Plan): readonly PlanFact[] {
   const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     { about: 'order', data: ['order', order], what: order.join(', ') },
+    // The digest tells `proxroll approve` which schedule is meant.
+    ...(schedule === undefined
+      ? []
+      : [{ about: 'schedule', data: ['schedule', schedule.name, schedule.upgrade, schedule.reboot], what: describeRunSchedule(schedule) }]),
     // Only what the targets mean is hashed, so that a guest's VMID and its name give the same digest.
     ...(targets === undefined
       ? []

@@ -5,6 +5,7 @@ import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../packages/rejection-text.ts';
 import type { PlannedHook } from '../run/hook.ts';
+import type { RunSchedule } from '../run/run-schedule.ts';
 import type { KernelDecisions } from '../cluster/kernel-waits.ts';
 import type { RunTargets } from './targets.ts';
 
@@ -26,6 +27,8 @@ export interface Plan {
   readonly replaces?: ReplacedRun;
   /** If this is set, the plan says nothing about any other machine. */
   readonly targets?: RunTargets;
+  /** The named schedule with whose settings the plan was made. */
+  readonly schedule?: RunSchedule;
   /** What was decided about new kernels. It is missing if there was nothing to decide. */
   readonly kernelDecisions?: KernelDecisions;
 }

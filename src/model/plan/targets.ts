@@ -1,6 +1,7 @@
 /** Targets limit a plan or a run to some nodes, guests and other machines, as in `proxroll run pve2 tag:web`. */
 import { formatTruncatedList } from '../text/truncated-list.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
+import type { RunSchedule } from '../run/run-schedule.ts';
 
 /** What the targets meant when they were resolved. A run keeps this list, even if tags, names or the configuration change meanwhile. */
 export interface RunTargets {
@@ -10,6 +11,13 @@ export interface RunTargets {
   readonly machines: readonly TargetMachine[];
   /** The titles of the guests that belong to a requested group, but that the configuration does not select for patching. */
   readonly unpatchedGuests: readonly string[];
+  /** The targets of a schedule that could not be used. The run goes on with the others. */
+  readonly unusable?: readonly UnusableTarget[];
+}
+
+export interface UnusableTarget {
+  readonly target: string;
+  readonly why: string;
 }
 
 export interface TargetMachine {
@@ -35,6 +43,10 @@ export function formatRunScope({ only, targets }: { readonly only: readonly stri
 }
 
 /** Returns a subcommand for advice, such as `run tag:web`, so that following the advice patches nothing else. */
-export function formatCommandWithTargets<C extends 'plan' | 'run'>(command: C, targets: RunTargets | undefined): C | `${C} ${string}` {
+export function formatCommandWithScope<C extends 'plan' | 'run'>(
+  command: C,
+  { targets, schedule }: { readonly targets?: RunTargets | undefined; readonly schedule?: RunSchedule | undefined },
+): C | `${C} ${string}` {
+  if (schedule !== undefined) return `${command} --schedule ${schedule.name}`;
   return targets === undefined ? command : `${command} ${posixQuoteAll(targets.requested)}`;
 }

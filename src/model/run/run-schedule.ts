@@ -23,6 +23,14 @@ export function getScheduleName({ schedule }: { readonly schedule?: RunSchedule 
   return schedule?.name ?? defaultScheduleName;
 }
 
+/** Returns a phrase such as `nightly (upgrade: security, reboot: never)`. */
+export function describeRunSchedule({ name, stages, upgrade, reboot }: RunSchedule): string {
+  const settings = Object.entries({ stages: stages?.join(' and '), upgrade, reboot }).flatMap(([key, value]) =>
+    value === undefined ? [] : [`${key}: ${value}`],
+  );
+  return settings.length === 0 ? name : `${name} (${settings.join(', ')})`;
+}
+
 const schedulesFolder = 'schedules';
 
 /** Lists the default schedule, and the named ones that have files in the state directory. Some may no longer be configured. */

@@ -34,6 +34,7 @@ import { buildStepDurationStats, type StepDurationStats } from '../estimates/ste
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 import { describePlannedHook } from '../../model/run/hook.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
+import { describeRunSchedule } from '../../model/run/run-schedule.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -86,6 +87,9 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       ? []
       : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? chooseEmptyPlanHeadline(plan) : upToDate)}.`, width)),
     ...(moves.length === 0 ? [] : [colourize('bold', 'moves'), ...moves.flatMap((sentence) => wrapWithIndent('  ', sentence, width))]),
+    ...(plan.schedule === undefined
+      ? []
+      : wrapWithIndent('', `This is the plan of schedule ${describeRunSchedule(plan.schedule)}.`, width)),
     ...(plan.targets === undefined
       ? []
       : wrapWithIndent('', `This plan covers ${describeTargets(plan.targets)}. Other machines may have updates.`, width)),

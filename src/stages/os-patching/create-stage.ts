@@ -43,7 +43,7 @@ import {
 } from './plan-machine.ts';
 import { explainOutdatedPlan } from './outdated-plan.ts';
 import { explainReplacedGuest } from './replaced-guest.ts';
-import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { selectTargets } from './select-targets.ts';
 
@@ -164,7 +164,7 @@ export function createOsPatchingStage(
       const why =
         explainReplacedGuest(machinePlan.steps[0], cluster.guests) ??
         explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests, context.state().protectedGuests);
-      return why && `${why}; next: to plan it again: proxroll ${formatCommandWithTargets('run', context.state().targets)}`;
+      return why && `${why}; next: to plan it again: proxroll ${formatCommandWithScope('run', context.state())}`;
     },
     undo: async (step, failure, context) =>
       (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps),

@@ -20,7 +20,7 @@ import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
 import { listFinalNodeProblems } from './steps/patched-nodes.ts';
-import { formatCommandWithTargets } from '../../model/plan/targets.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 
@@ -31,7 +31,10 @@ export const pveStage: NodePatchStage = {
   check: (cluster, config, { accepted = [], targets, ...scope }) => {
     // `scope.temporaryChanges` is set only when an unfinished run is checked. The advice must then name `proxroll
     // resume` instead of `proxroll run`.
-    const start = config.manualNode === undefined ? formatCommandWithTargets('run', targets) : (`drain ${config.manualNode}` as const);
+    const start =
+      config.manualNode === undefined
+        ? formatCommandWithScope('run', { targets, schedule: config.runSchedule })
+        : (`drain ${config.manualNode}` as const);
     const rollback = config.rollback && formatRollbackArguments(toRollbackRequest(config.rollback));
     const command = rollback ?? (scope.temporaryChanges === undefined ? start : 'resume');
     const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);

@@ -103,3 +103,33 @@ test('compares selectors with the guests, and says nothing about pools that it c
     `${configFile}:2:26: guests.policy.pool:prd: no guest is in the pool prd: did you mean prod?`,
   ]);
 });
+
+test('reports each unusable target of a schedule with its line, and a schedule that misses its own windows', async () => {
+  const text = `guests: { patch: { 110: dns1 } }
+windows: daily 02:00-05:00
+schedules:
+  nightly:
+    schedule: daily 03:00
+    targets:
+      - dns1
+      - dns2
+      - tag:web
+      - 111
+      - nodes
+  monthly:
+    schedule: first sun 03:00
+    windows: sat 02:00-05:00
+`;
+  const { exit, lines } = await checked(text, cluster);
+  assert.deepEqual(
+    lines.map((line) => line.replace(`${configFile}:`, '').replace(/: (correct|to patch) .*/, '')),
+    [
+      '13:5: schedules.monthly.schedule: no run can ever start, because no maintenance window is open at first Sun of the month 03:00; change schedule or windows',
+      '8:9: schedules.nightly.targets: no node, guest or machine matches the target dns2: did you mean dns1?',
+      '9:9: schedules.nightly.targets: no guest matches the target tag:web',
+      '10:9: schedules.nightly.targets: the configuration does not select vm 111 (mail) for patching',
+      '11:9: schedules.nightly.targets: no node, guest or machine matches the target nodes: for that stage, write stages: [nodes]',
+    ],
+  );
+  assert.equal(exit, 2);
+});

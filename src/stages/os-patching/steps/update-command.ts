@@ -12,7 +12,7 @@ import { judgeUpdateCommand } from '../../../gates/update-command.ts';
 import { emptyPackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { formatCommandWithTargets } from '../../../model/plan/targets.ts';
+import { formatCommandWithScope } from '../../../model/plan/targets.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
@@ -66,7 +66,7 @@ export const runUpdateCommandHandler = defineMachineStep(
       if (findUnchangedCommand(step, context) !== undefined)
         return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
       const what = 'the update command was not run, because it was changed or removed after the plan was made';
-      await recordRemainingWork(node, what, `proxroll ${formatCommandWithTargets('run', context.state().targets)}`, context);
+      await recordRemainingWork(node, what, `proxroll ${formatCommandWithScope('run', context.state())}`, context);
       return { yes: true, detail: 'not run' };
     },
     pollMs: 2000,

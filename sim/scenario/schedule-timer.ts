@@ -1,0 +1,83 @@
+/** Simulates `proxroll.timer` and `proxroll-queue.timer` for a scenario with `days`. */
+import { configSchema } from '../../src/config/schema.ts';
+import { listWallClockStarts, parseSchedule } from '../../src/model/time/schedule.ts';
+import type { SimAgent } from '../runtime/agent.ts';
+import type { ShellHooks } from '../runtime/shell.ts';
+import type { World } from '../world/world.ts';
+import type { ScheduledTimerStart } from '../invariants/history.ts';
+
+export interface ScheduleTimerOptions {
+  readonly world: World;
+  readonly agent: Pick<SimAgent<unknown>, 'alive' | 'disk' | 'ownNode'>;
+  readonly days: number;
+  readonly getConfig: () => unknown;
+  readonly startService: () => void;
+}
+
+const minuteMs = 60_000;
+const queueDelayMs = 15_000;
+/** `proxroll.service` looks for this file in the state folder when it ends. */
+const markerPath = 'next-schedule';
+
+/** The times are read as UTC. Like systemd, the timer starts nothing while the service is active or its node is off. */
+export class ScheduleTimer {
+  readonly starts: ScheduledTimerStart[] = [];
+  /** Resolves when the days are over and the service has no more work. */
+  readonly done: Promise<void>;
+  /** Makes `systemctl` report the timer as active. */
+  readonly hooks: ShellHooks = {
+    before: ({ commands: [command] }) =>
+      command?.argv.join(' ').startsWith('systemctl show proxroll.timer') === true
+        ? { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\n', stderr: '' }] }
+        : undefined,
+  };
+  readonly #options: ScheduleTimerOptions;
+  #isQueueTimerActive = false;
+  #listed: { readonly config: unknown; readonly minutes: ReadonlyMap<string, ReadonlySet<number>> } | undefined;
+
+  constructor(options: ScheduleTimerOptions) {
+    this.#options = options;
+    const { world, agent, days } = options;
+    const endMs = world.timers.now() + days * 1440 * minuteMs;
+    this.done = new Promise((resolve) => {
+      const tick = (): void => {
+        if (world.timers.now() < endMs) this.#fire();
+        else if (!agent.alive && !this.#isQueueTimerActive && !agent.disk.files.has('unfinished')) return resolve();
+        world.timers.after(minuteMs - (world.timers.now() % minuteMs), tick);
+      };
+      world.timers.after(minuteMs - (world.timers.now() % minuteMs), tick);
+    });
+  }
+
+  /** Does what `ExecStopPost=` does. */
+  onServiceEnd(): void {
+    const { world, agent, startService } = this.#options;
+    if (!agent.disk.files.delete(markerPath)) return;
+    this.#isQueueTimerActive = true;
+    world.timers.after(queueDelayMs, () => {
+      this.#isQueueTimerActive = false;
+      if (!agent.alive && world.node(agent.ownNode).alive) startService();
+    });
+  }
+
+  #fire(): void {
+    const { world, agent, startService } = this.#options;
+    const atMs = world.timers.now();
+    const due = [...this.#listStartMinutes()].flatMap(([schedule, minutes]) => (minutes.has(atMs / minuteMs) ? [schedule] : []));
+    const hasFired = world.node(agent.ownNode).alive;
+    this.starts.push(...due.map((schedule) => ({ schedule, atMs, hasFired })));
+    if (due.length > 0 && hasFired && !agent.alive) startService();
+  }
+
+  #listStartMinutes(): ReadonlyMap<string, ReadonlySet<number>> {
+    const config = this.#options.getConfig();
+    if (this.#listed !== undefined && this.#listed.config === config) return this.#listed.minutes;
+    const { schedule, schedules } = configSchema.parse(config);
+    const nowMs = this.#options.world.timers.now();
+    const entries = Object.entries({ default: { schedule }, ...schedules }).map(
+      ([name, entry]) => [name, new Set(parseSchedule(entry.schedule).flatMap((start) => listWallClockStarts(start, nowMs)))] as const,
+    );
+    this.#listed = { config, minutes: new Map(entries) };
+    return this.#listed.minutes;
+  }
+}
