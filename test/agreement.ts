@@ -1,16 +1,17 @@
 /**
  * `npm run agreement -- COUNT [--from N]` checks the agreement properties on COUNT random clusters, on all cores.
  * `--site NAME` checks them on that reference site instead, with COUNT seeds for their own random choices; `--site all` takes every site.
+ * `--schedules` gives each cluster two named schedules, and checks one of them.
  * `--property NAME` selects properties, and `--share I/N` runs only every Nth check, in this process.
  */
 import { availableParallelism } from 'node:os';
-import { generateRandomCluster } from './agreement/clusters.ts';
+import { withSchedules, generateRandomCluster } from './agreement/clusters.ts';
 import { properties, type AgreementProperty } from './agreement/properties.ts';
 import { readSite, siteNames, type SiteName } from './sites/sites.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
 import { isInWorkShare, parseWorkShare, runInParallelProcesses, type WorkShare } from './work-shares.ts';
 
-const usage = `usage: npm run agreement -- [COUNT] [--from N] [--site NAME]... [--property NAME]... [--share I/N]
+const usage = `usage: npm run agreement -- [COUNT] [--from N] [--site NAME]... [--property NAME]... [--schedules] [--share I/N]
 sites: all, ${siteNames.join(', ')}
 properties: ${Object.keys(properties).join(', ')}
 `;
@@ -21,6 +22,7 @@ interface Check {
   readonly seed: number;
   /** Without a site, the seed also generates the cluster. */
   readonly site: SiteName | undefined;
+  readonly hasSchedules: boolean;
 }
 
 interface AgreementOptions {
@@ -38,6 +40,7 @@ function parseOptions(args: readonly string[]): AgreementOptions {
         from: { type: 'string', default: '1' },
         site: { type: 'string', multiple: true, default: [] },
         property: { type: 'string', multiple: true, default: Object.keys(properties) },
+        schedules: { type: 'boolean', default: false },
         share: { type: 'string' },
       },
     },
@@ -50,7 +53,9 @@ function parseOptions(args: readonly string[]): AgreementOptions {
   const seeds = Array.from({ length: count }, (_, index) => from + index);
   const checks = values.property.flatMap((name) => {
     const property = properties[name] ?? failWithUsage();
-    return (sites.length === 0 ? [undefined] : sites).flatMap((site) => seeds.map((seed): Check => ({ name, property, seed, site })));
+    return (sites.length === 0 ? [undefined] : sites).flatMap((site) =>
+      seeds.map((seed): Check => ({ name, property, seed, site, hasSchedules: values.schedules })),
+    );
   });
   return { checks, share: values.share === undefined ? undefined : share };
 }
@@ -78,12 +83,13 @@ export async function runAgreementCli(args: readonly string[]): Promise<0 | 1> {
 }
 
 async function runChecks(checks: readonly Check[], share: WorkShare | undefined, report: (holds: boolean) => unknown): Promise<void> {
-  for (const [index, { name, property, seed, site }] of checks.entries()) {
+  for (const [index, { name, property, seed, site, hasSchedules }] of checks.entries()) {
     if (share !== undefined && !isInWorkShare(index, share)) continue;
-    const violations = await property(site === undefined ? generateRandomCluster(seed) : readSite(site), seed).catch((error: unknown) => [
+    const cluster = site === undefined ? generateRandomCluster(seed) : readSite(site);
+    const violations = await property(hasSchedules ? withSchedules(cluster, seed) : cluster, seed).catch((error: unknown) => [
       `it threw ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
     ]);
-    const command = `npm run agreement -- --property ${name} --from ${seed}${site === undefined ? '' : ` --site ${site}`}`;
+    const command = `npm run agreement -- --property ${name} --from ${seed}${site === undefined ? '' : ` --site ${site}`}${hasSchedules ? ' --schedules' : ''}`;
     if (violations.length > 0) process.stdout.write(`${command}\n${violations.map((line) => `  ${line}\n`).join('')}`);
     report(violations.length === 0);
   }

@@ -23,6 +23,7 @@ import { plantedCanaryBugs } from './planted-canary-bugs.ts';
 import { plantedSelectorBugs } from './planted-selector-bugs.ts';
 import { plantedUpdateBugs } from './planted-update-bugs.ts';
 import { plantedHaUpdateBugs } from './planted-ha-update-bugs.ts';
+import { plantedScheduleBugs } from './planted-schedule-bugs.ts';
 
 export interface PlantedBug {
   /** The number of the invariant that must catch the bug. */
@@ -101,6 +102,7 @@ function replaceInOutput(real: Ports, text: string, replacement: string): Ports 
 export const plantedBugs: readonly PlantedBug[] = [
   ...plantedPromiseBugs,
   ...plantedReturnBugs,
+  ...plantedScheduleBugs,
   ...plantedUpdateBugs,
   ...plantedCanaryBugs,
   ...plantedHaUpdateBugs,

@@ -3,12 +3,13 @@
  * `npm run seeds -- --only N` runs one seed and prints its log.
  * `npm run seeds -- --only N --save FILE` saves it as a scenario, which `proxroll rehearse --scenario FILE` replays.
  * `--weeks` runs seeds of several weeks without a bad update instead, and `--weeks --bad-kernel` ones whose kernel goes wrong later.
+ * `--schedules` runs only seeds with several schedules.
  * `--reach` also lists the config keys, operator actions, step kinds and pause codes that none of the seeds reached.
  * `--share I/N` runs only every Nth seed, in this process.
  */
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { runSeed, serializeSeedAsScenario } from './seed-runs.ts';
+import { runSeed, serializeSeedAsScenario, type SeedResult } from './seed-runs.ts';
 import { runWeeksSeed, serializeWeeksSeed, type WeeksKind } from './seed-weeks.ts';
 import { runInParallelProcesses, isInWorkShare, parseWorkShare } from './work-shares.ts';
 import { formatReachReport, listReached, type Reach } from './seed-reach.ts';
@@ -17,9 +18,10 @@ import { formatScenarioEnding } from './sweep-scenarios.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 import { runIfEntryPoint, ToolUsageError, parseToolArgs } from './tool-cli.ts';
 import type { WorkShare } from './work-shares.ts';
+import { hasSchedules, runSchedulesSeed, serializeSchedulesSeed } from './seed-schedules.ts';
 
 const usage =
-  'usage: npm run seeds -- COUNT [--from N] [--share I/N] [--reach], or npm run seeds -- --only N [--save FILE]; either takes [--weeks [--bad-kernel]]; seeds and shares count from 1\n';
+  'usage: npm run seeds -- COUNT [--from N] [--share I/N] [--reach], or npm run seeds -- --only N [--save FILE]; either takes [--weeks [--bad-kernel]] or [--schedules]; seeds and shares count from 1\n';
 
 const weeksOptions: Readonly<Record<WeeksKind, string>> = { 'good-kernels': ' --weeks', 'bad-kernel': ' --weeks --bad-kernel' };
 
@@ -33,6 +35,8 @@ interface SeedOptions {
   readonly reportsReach: boolean;
   /** It is set for seeds of several weeks. */
   readonly weeks: WeeksKind | undefined;
+  /** True if every seed has several schedules, instead of one in twenty. */
+  readonly schedules: boolean;
   readonly share: WorkShare;
   /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
@@ -56,6 +60,7 @@ function parseOptions(args: readonly string[]): SeedOptions {
         save: { type: 'string' },
         share: { type: 'string' },
         weeks: { type: 'boolean', default: false },
+        schedules: { type: 'boolean', default: false },
         'bad-kernel': { type: 'boolean', default: false },
         reach: { type: 'boolean', default: false },
       },
@@ -74,7 +79,17 @@ function parseOptions(args: readonly string[]): SeedOptions {
   )
     throw new ToolUsageError(usage);
   const weeks = values['bad-kernel'] ? 'bad-kernel' : values.weeks ? 'good-kernels' : undefined;
-  return { from, count, isOne, weeks, save: values.save, reportsReach: values.reach, share, isShare: values.share !== undefined };
+  return {
+    from,
+    count,
+    isOne,
+    weeks,
+    schedules: values.schedules,
+    save: values.save,
+    reportsReach: values.reach,
+    share,
+    isShare: values.share !== undefined,
+  };
 }
 
 export async function runSeedsCli(args: readonly string[]): Promise<0 | 1> {
@@ -85,9 +100,10 @@ export async function runSeedsCli(args: readonly string[]): Promise<0 | 1> {
   return 0;
 }
 
-function saveSeed({ from: seed, weeks }: SeedOptions, file: string): void {
+function saveSeed({ from: seed, weeks, schedules }: SeedOptions, file: string): void {
+  const serialize = schedules || hasSchedules(seed) ? serializeSchedulesSeed : serializeSeedAsScenario;
   try {
-    writeFileSync(file, weeks === undefined ? serializeSeedAsScenario(seed) : serializeWeeksSeed(seed, weeks), { flag: 'wx' });
+    writeFileSync(file, weeks === undefined ? serialize(seed) : serializeWeeksSeed(seed, weeks), { flag: 'wx' });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
@@ -119,17 +135,23 @@ async function runAndSummarize(options: SeedOptions, args: readonly string[]): P
   return failed === 0;
 }
 
+function runSeedOfKind(seed: number, weeks: WeeksKind | undefined, schedules: boolean): Promise<SeedResult> {
+  if (weeks !== undefined) return runWeeksSeed(seed, weeks, runProxrollAgent);
+  return (schedules || hasSchedules(seed) ? runSchedulesSeed : runSeed)(seed, runProxrollAgent);
+}
+
 /** Runs the seeds of this share, prints the failures, and passes each outcome to `report`. */
 async function runSeeds(
-  { from, count, share, isOne, reportsReach, weeks }: SeedOptions,
+  { from, count, share, isOne, reportsReach, weeks, schedules }: SeedOptions,
   report: (part: SeedOutcome) => unknown,
 ): Promise<void> {
   for (let seed = from; seed < from + count; seed++) {
     if (!isInWorkShare(seed - from, share)) continue;
-    const result = await (weeks === undefined ? runSeed(seed, runProxrollAgent) : runWeeksSeed(seed, weeks, runProxrollAgent));
+    const result = await runSeedOfKind(seed, weeks, schedules);
     const wrong = result.wrong.length > 0;
     if (isOne) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
-    if (wrong || isOne) process.stdout.write(`${formatSeedResult(result)}${weeks === undefined ? '' : weeksOptions[weeks]}\n`);
+    if (wrong || isOne)
+      process.stdout.write(`${formatSeedResult(result)}${weeks === undefined ? (schedules ? ' --schedules' : '') : weeksOptions[weeks]}\n`);
     report({
       end: formatScenarioEnding(result.rehearsal.ending),
       wrong,

@@ -40,7 +40,7 @@ export async function sendAdvanceNotice(program: SimulatedProgram): Promise<Anno
   let notice: NotificationMessage | undefined;
   program.onTold = (_receiver, message) => (notice = message);
   // A run is otherwise announced only once.
-  program.disk.files.delete('told-ahead');
+  for (const path of program.disk.files.keys()) if (path.endsWith('told-ahead')) program.disk.files.delete(path);
   program.nextStartMs = Math.ceil(program.clock.now()) + 3_600_000;
   await program.calls(['notify', 'plan']);
   const facts = notice?.facts.filter(({ name }) => name === 'reboots' || name === 'guests down') ?? [];

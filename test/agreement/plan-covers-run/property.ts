@@ -46,6 +46,8 @@ async function announceAndRun(program: SimulatedProgram, command: readonly strin
   const notice = await sendAdvanceNotice(program);
   const groundlessInNotice = listGroundlessWarnings(notice, program);
   program.startedByTimer = true;
+  // A named schedule is otherwise due only once a day.
+  program.disk.files.delete('schedule-queue.json');
   await program.runs();
   program.startedByTimer = false;
   // The web UI starts no blocked plan. The timer may still run it, because it waits for a backup or another obstacle to pass.

@@ -1,0 +1,11 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSchedulesSeed } from './seed-schedules.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
+
+for (const seed of [2, 3])
+  test(`several schedules take turns: seed ${seed}`, async () => {
+    const { wrong, rehearsal } = await runSchedulesSeed(seed, runProxrollAgent);
+    assert.deepEqual(wrong, []);
+    assert.ok(rehearsal.history.journal.filter(({ event }) => event.type === 'run.began').length > 1);
+  });
