@@ -172,9 +172,11 @@ export class BootSimulator {
         if (guest.lock === 'backup') guest.lock = undefined;
         if (guest.lock === undefined) void world.guests.start(guest, node);
       });
-      // pve-guests waits for the guest's `startup: up=` delay before it starts the next guest.
+      // pve-guests waits for the guest's `startup: up=` delay before it starts the next guest. The default is three seconds for a VM and
+      // none for a container, which only has to finish starting (`startall` in PVE::API2::Nodes, before it became parallel in 9.1.2).
       const up = /(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1];
-      waitMs += up === undefined ? 3_000 : Number(up) * 1000;
+      const defaultDelayMs = guest.kind === 'qemu' ? 3_000 : world.latencies.guestStartMs;
+      waitMs += up === undefined ? defaultDelayMs : Number(up) * 1000;
     }
     node.guestsIssuedAtMs = world.timers.now() + (due.length === 0 ? 0 : waitMs);
   }

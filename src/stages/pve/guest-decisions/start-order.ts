@@ -101,7 +101,7 @@ export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly Gues
 
 /**
  * Returns whether another guest's `startup: up` delay holds this one back. Proxmox VE's `startall` starts a node's guests one by one, and
- * waits for that delay after each successful start. Its default delay of three seconds only limits the load, and is not copied.
+ * waits for that delay after each successful start. Its default delay of three seconds for a VM only limits the load, and is not copied.
  *
  * @param others The guests that are waiting to start or are starting.
  */
