@@ -67,7 +67,7 @@ export const limitsSchema = z
       2,
       0,
       16,
-      'How many more guests may leave or return at once if they send no data: shutdowns, and containers on shared storage. `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.',
+      'How many more guests may leave or return at once if they send no data: shutdowns, and containers on shared storage. Unless this is 0, shutdowns may also use as many workers as Proxmox VE does before a reboot. `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.',
     ),
   })
   .prefault({})

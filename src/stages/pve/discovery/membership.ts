@@ -92,12 +92,17 @@ export function buildNodeFacts(
   hosts: readonly NodeFacts['host'][],
   rows: GuestAndHaState['nodes'],
 ): readonly NodeFacts[] {
-  if (members.kind === 'lone')
-    return [{ name: members.ownNode, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(members.ownNode) }];
+  const getProcessors = (name: string): Pick<NodeFacts, 'processors'> => {
+    const processors = rows.known ? rows.value.find((row) => row.name === name)?.processors : undefined;
+    return processors === undefined ? {} : { processors };
+  };
+  if (members.kind === 'lone') {
+    const name = members.ownNode;
+    return [{ name, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(name), ...getProcessors(name) }];
+  }
   return members.nodes.map(({ name, nodeId, online, address }, index) => {
     // Defaulting to 0 votes is safe: if the votes are unknown, `buildMembership` reports the quorum as unknown, and no node is rebooted.
     const votes = configured.known ? (configured.value.nodes.find((node) => node.name === name)?.votes ?? 0) : 0;
-    const processors = rows.known ? rows.value.find((row) => row.name === name)?.processors : undefined;
     return {
       name,
       nodeId,
@@ -105,7 +110,7 @@ export function buildNodeFacts(
       online,
       host: hosts[index] ?? notQueriedHost(name),
       ...(address === undefined ? {} : { address }),
-      ...(processors === undefined ? {} : { processors }),
+      ...getProcessors(name),
     };
   });
 }

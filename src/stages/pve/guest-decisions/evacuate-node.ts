@@ -4,7 +4,7 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
-import { countFreeMigrationSlots, getSlotKind, type SlotKind } from '../placement/concurrency.ts';
+import { countFreeMigrationSlots, countFreeShutdownSlots, getSlotKind, type SlotKind } from '../placement/concurrency.ts';
 import { act, decideFirst, end, requestPause, type GuestDecision, type WaitingOutcome } from './actions.ts';
 import { findReasonToGiveUp, hasExtraTime } from './after-drain-operation.ts';
 import { decideCapacityMove, decideDeparture, listReadyCapacityMoves } from './departure.ts';
@@ -103,10 +103,14 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   );
   const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(node, operations, cluster, config.limits, kind) > down.length;
   const hasRegularSlot = isFree('regular');
-  const mayUseExtraSlot = (guest: GuestFacts): boolean =>
-    getSlotKind(guest, chooseEvacuationMethod(guest, cluster, config), cluster) === 'extra' &&
-    isGuestReadyToEvacuate(guest, remaining, cluster, config);
-  const withSlot = hasRegularSlot ? queued : isFree('extra') ? queued.filter(mayUseExtraSlot) : [];
+  const hasExtraSlot = isFree('extra');
+  const hasShutdownSlot = countFreeShutdownSlots(node, operations, cluster, config.limits) > down.length;
+  const mayUseOtherSlot = (guest: GuestFacts): boolean => {
+    const method = chooseEvacuationMethod(guest, cluster, config);
+    const fits = (hasShutdownSlot && method === 'shutdown') || (hasExtraSlot && getSlotKind(guest, method, cluster) === 'extra');
+    return fits && isGuestReadyToEvacuate(guest, remaining, cluster, config);
+  };
+  const withSlot = hasRegularSlot ? queued : queued.filter(mayUseOtherSlot);
   const hasFreeSlot = hasRegularSlot || withSlot.length > 0;
   // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
   const capacityMoves = listReadyCapacityMoves(node, situation);

@@ -5,7 +5,7 @@
  * Nothing shows reliably whether corosync shares a cable with the migrations. So only `moves_at_once` operations may send data, and only
  * those that send none may use the `extra_moves`.
  */
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isOnSharedStorage } from '../../../model/guests/disks.ts';
 import type { EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -32,6 +32,7 @@ export type SlotKind = 'regular' | 'extra';
 
 /** The HA manager uses this value if datacenter.cfg does not set `max_workers`. */
 const defaultMaxWorkers = 4;
+const maxDefaultShutdownWorkers = 8;
 
 /** A shutdown sends no data, and neither does the move of a container whose volumes are all known to be shared. */
 export function getSlotKind(guest: GuestFacts, how: GuestOperation | EvacuationMethod | undefined, { storages }: ClusterState): SlotKind {
@@ -57,6 +58,21 @@ export function countFreeMigrationSlots(
   const haMigrations = listMovingHaServices(cluster).filter((service) => service.node === node || service.target === node).length;
   const free = Math.min(limits.moves_at_once + limits.extra_moves, workers - haMigrations) - inFlight.length;
   return Math.max(0, kind === 'extra' ? free : Math.min(free, limits.moves_at_once - countRegularMoves(inFlight, cluster)));
+}
+
+/**
+ * Returns how many more shutdowns may start if the node works on as many guests as Proxmox VE's `stopall` would before a reboot
+ * (`get_max_workers` in PVE::API2::Nodes). A shutdown may also take a migration's slot, and needs one if `extra_moves` is 0.
+ */
+export function countFreeShutdownSlots(
+  node: string,
+  inFlight: readonly InFlightMove[],
+  cluster: ClusterState,
+  limits: MigrationConcurrencyLimits,
+): number {
+  if (limits.extra_moves === 0) return 0;
+  const { processors = 1 } = getNodeOrThrow(cluster, node);
+  return Math.max(0, (cluster.maxWorkers ?? Math.min(processors - 1, maxDefaultShutdownWorkers)) - inFlight.length);
 }
 
 export function isAtIncomingMigrationLimit(

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { simulateFinishedRun, type SimulatedRun } from '../../../../bench/simulated-run.ts';
 import { parseWorldFile } from '../../../../sim/scenario/yaml/parse-world.ts';
 
-function runUpdate(guests: readonly string[], config: unknown = {}, rest = ''): Promise<SimulatedRun> {
+function runUpdate(guests: readonly string[], config: unknown = {}, rest = '', cpus = 16): Promise<SimulatedRun> {
   const entries = guests.map((guest, index) => `${101 + index}: { on: pve2, ${guest} }`);
-  const text = `nodes: { pve1: {}, pve2: { new-kernel: 6.17.4-2-pve }, pve3: {} }\nguests: { ${entries.join(', ')} }\n${rest}`;
+  const text = `nodes: { pve1: {}, pve2: { cpus: ${cpus}, new-kernel: 6.17.4-2-pve }, pve3: {} }\nguests: { ${entries.join(', ')} }\n${rest}`;
   return simulateFinishedRun(parseWorldFile(text, 'world.yaml'), 0, config);
 }
 
@@ -63,12 +63,36 @@ test('gives no extra slot to a container whose disk is sent', async () => {
   assert.deepEqual(countPeakOperations(await runUpdate([vm, vm, replicated])), [2, 2]);
 });
 
-test('shuts four VMs down at once, and asks about each only a few times', async () => {
+test('shuts eight VMs down at once, and asks about each only a few times', async () => {
   const run = await runUpdate(
     Array.from({ length: 16 }, () => 'memory: 1GiB'),
     { guests: { policy: { all: 'shutdown' } } },
   );
-  assert.equal(countPeakOperations(run)[0], 4);
+  assert.equal(countPeakOperations(run)[0], 8);
   const queries = run.calls.flatMap(({ commands }) => commands).filter(({ argv }) => argv.includes('status') && argv.includes('116'));
   assert.ok(queries.length > 0 && queries.length <= 5, `the first guest to stop was asked about ${queries.length} times`);
+});
+
+const shutdownLimits = [
+  ['one fewer than the node has CPUs', {}, '', 6, 5],
+  ['the four usual slots on a node with few CPUs', {}, '', 2, 4],
+  ['a low max_workers', {}, 'max-workers: 3', 16, 3],
+  ['a high max_workers', {}, 'max-workers: 9', 2, 9],
+  ['a written moves_at_once', { moves_at_once: 2 }, '', 16, 2],
+] as const;
+for (const [limit, limits, rest, cpus, peak] of shutdownLimits)
+  test(`limits shutdowns to ${limit}`, async () => {
+    const guests = Array.from({ length: 10 }, () => container);
+    const run = await runUpdate(guests, { guests: { policy: { all: 'shutdown' } }, limits }, rest, cpus);
+    assert.equal(countPeakOperations(run)[0], peak);
+  });
+
+test('a standalone node shuts eight guests down at once, and starts its containers without a delay', async () => {
+  const entries = Array.from({ length: 10 }, (_, index) => `${101 + index}: { on: pve1, ${container} }`);
+  const text = `nodes: { pve1: { cpus: 16, new-kernel: 6.17.4-2-pve } }\nguests: { ${entries.join(', ')} }`;
+  const run = await simulateFinishedRun(parseWorldFile(text, 'world.yaml'), 0, { guests: { policy: { all: 'shutdown' } } });
+  assert.equal(countPeakOperations(run)[0], 8);
+  const startsMs = run.world.log.entries.flatMap(({ atMs, event }) => (event.type === 'guest.runs' ? [atMs] : []));
+  assert.equal(startsMs.length, 10);
+  assert.equal(Math.max(...startsMs) - Math.min(...startsMs), 9000);
 });
