@@ -34,22 +34,17 @@ test('a startup delay holds back the guests of a later order, and the higher VMI
     assert.ok(waitedS >= delayS && waitedS < delayS + 20, `waited ${waitedS} s instead of ${delayS} s`);
 });
 
-test('a guest keeps running if the four that are asked before it refuse to shut down', async () => {
+test('a guest keeps running if the eight that are asked before it refuse to shut down', async () => {
+  const refusing = [112, 113, 114, 115, 116, 117, 118, 119];
   await runInlineScenario(`
-intent: No guest must be stopped for a reboot that four others prevent
+intent: No guest must be stopped for a reboot that eight others prevent
 world: three-nodes
 due: [pve2]
 guests:
-  112: { name: files, on: pve2 }
-  113: { name: wiki, on: pve2 }
-  114: { name: blog, on: pve2 }
-  115: { name: shop, on: pve2 }
+${refusing.map((vmid) => `  ${vmid}: { on: pve2, memory: 1GiB }`).join('\n')}
 config: { guests: { default: shutdown } }
 do:
-  - { when: start, guest: 115, does: ignores-shutdown }
-  - { when: start, guest: 114, does: ignores-shutdown }
-  - { when: start, guest: 113, does: ignores-shutdown }
-  - { when: start, guest: 112, does: ignores-shutdown }
+${refusing.map((vmid) => `  - { when: start, guest: ${vmid}, does: ignores-shutdown }`).join('\n')}
 expect: { run: paused, guests: { each: { running: true, interruptions: 0 } } }
 `);
 });
