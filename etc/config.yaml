@@ -404,7 +404,8 @@
 #  moves_per_target: 2
 
 #   How many more guests may leave or return at once if they send no data: shutdowns, and containers on shared
-#   storage. `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.
+#   storage. Unless this is 0, shutdowns may also use as many workers as Proxmox VE does before a reboot.
+#   `max_workers` applies here too. If you set `moves_at_once` or `moves_per_target`, the default is 0.
 #   (whole number, 0 to 16)
 #  extra_moves: 2
 
