@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getBootLoaderEfiVariablePath } from '../src/stages/pve/clients/boot/boot-once.ts';
+import { nextStartMarkerPath } from '../src/engine/schedules/queue.ts';
 
 const text = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 const names = (folder: string): string[] => readdirSync(new URL(`../${folder}`, import.meta.url)).sort();
@@ -104,6 +105,17 @@ test('resumes the run of a service that was killed or hung, but not of one that 
   assert.equal(after('killed', 'KILL', '47 proxroll.service stop running'), 'proxroll run --killed-by stop -c /etc/a.yaml\n');
   assert.ok(directives('proxroll-resume.service').includes('ConditionPathExists=/var/lib/proxroll/unfinished'));
   for (const line of [/^WatchdogSec=\d+min$/, /^NotifyAccess=all$/]) assert.ok(unit.some((one) => line.test(one)));
+});
+
+test('starts the service once more for each request of a waiting schedule', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'proxroll-queue-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [, script = ''] = /^ExecStopPost=-\/bin\/sh -c '(.*)'$/m.exec(directives('proxroll.service').join('\n')) ?? [];
+  const echoing = script.replace('/var/lib/proxroll/', '').replace('exec systemctl', 'echo systemctl');
+  const stop = () => execFileSync('/bin/sh', ['-c', echoing], { cwd: folder, encoding: 'utf8' });
+  writeFileSync(join(folder, nextStartMarkerPath), '');
+  assert.deepEqual([stop(), stop()], ['systemctl restart --no-block proxroll-queue.timer\n', '']);
+  assert.ok(directives('proxroll-queue.timer').includes('PartOf=proxroll.timer'));
 });
 
 test('no service dumps core, and each awaited service has a timeout', () => {

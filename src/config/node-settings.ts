@@ -5,6 +5,7 @@ import { formatList } from '../model/text/format.ts';
 import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
 import { formatConfigKeyWithLocation } from './source.ts';
+import { getSharedSettingKey } from './schedules.ts';
 
 export interface NodeSettings extends Pick<Config, 'reboot' | 'upgrade' | 'reboot_by' | 'ssh_port'> {
   readonly patch: boolean;
@@ -66,9 +67,9 @@ export function isRebootOnlyConfig({ upgrade, reboot }: Config): boolean {
   return upgrade === 'none' && reboot === 'always';
 }
 
-/** Returns the key that decides a setting of this node: its own if it has one, and otherwise the top-level key. */
-export function getNodeSettingKey(config: NodesConfig, node: string, setting: keyof NodeEntry): string {
-  return getNodeEntry(config, node)[setting] === undefined ? setting : `nodes.${node}.${setting}`;
+/** Returns the key that decides a setting of this node: its own if it has one, and otherwise that of the schedule or the top level. */
+export function getNodeSettingKey(config: NodesConfig & Pick<Config, 'runSchedule'>, node: string, setting: keyof NodeEntry): string {
+  return getNodeEntry(config, node)[setting] === undefined ? getSharedSettingKey(config, setting) : `nodes.${node}.${setting}`;
 }
 
 /** Names a node's own setting with its line, which also leads to the setting if the file has it in an old spelling. */

@@ -41,6 +41,11 @@ export function getAppliedScheduleName({ runSchedule }: Pick<Config, 'runSchedul
   return runSchedule?.name ?? defaultScheduleName;
 }
 
+/** Returns the key that decides a setting for the machines without their own: the schedule's if it has one, or else the top-level key. */
+export function getSharedSettingKey({ runSchedule }: Pick<Config, 'runSchedule'>, setting: string): string {
+  return runSchedule !== undefined && setting in runSchedule ? `schedules.${runSchedule.name}.${setting}` : setting;
+}
+
 export function findSchedule(config: Config, name: string): Schedule | undefined {
   return listSchedules(config).find((schedule) => schedule.name === name);
 }

@@ -51,6 +51,7 @@ test('coinciding schedules run one after the other, each with its targets and se
   assert.deepEqual(countPending(program), [2, 1, 0]);
   assert.deepEqual(await fireTimer(program), [0]);
   assert.match(program.log, /no schedule is due/);
+  assert.match((await program.calls(['plan', '--schedule', 'wiki', '--json'])).out, /or set schedules\.wiki\.upgrade: full/);
 });
 
 test('a timer that is turned off during a run starts no further schedule', async () => {

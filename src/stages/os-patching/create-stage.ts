@@ -46,6 +46,7 @@ import { explainReplacedGuest } from './replaced-guest.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { selectTargets } from './select-targets.ts';
+import { getSharedSettingKey } from '../../config/schedules.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -263,7 +264,7 @@ async function planStage(
     const plan = planMachinePatching(stage, onlyRestarts ? withoutUpdateCommand(machine) : machine, input, steps, specifics.steps);
     if (plan === undefined)
       return addSkippedRestart(
-        getNoUpgradeSkipReason(input.pending),
+        getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade')),
         describeSkippedRestart(machine, inspection.restart, inspection.observed.awaitsNextRestart),
       );
     for (const { address, by } of claims.disputed) {
