@@ -33,10 +33,14 @@ export function flattenSchedule(config: Written, schedule: WrittenSchedule | und
   const limitEntries = (entries: unknown) =>
     Object.fromEntries(Object.entries(entries ?? {}).map(([key, entry]) => [key, limitEntry(entry)] as const));
   const guests = (config['guests'] ?? {}) as Written;
+  const nodes = limitEntries(config['nodes']);
+  const upgrades = [schedule.upgrade ?? config['upgrade'], ...Object.values(nodes).map((entry) => (entry as Written)['upgrade'])];
   return {
     ...config,
+    // The schema refuses `upgrade_also` if it has no effect.
+    ...(upgrades.includes('security') ? {} : { upgrade_also: [] }),
     ...Object.fromEntries(Object.entries(schedule).filter(([key]) => ['upgrade', 'reboot', 'windows', 'timer'].includes(key))),
-    nodes: limitEntries(config['nodes']),
+    nodes,
     machines: limitEntries(config['machines']),
     guests: { ...guests, patch: limitEntries(guests['patch']) },
   };

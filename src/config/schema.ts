@@ -29,15 +29,20 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
         ['nodes', node, 'upgrade'],
         'has no effect with upgrade: none, which installs nothing on any node. Remove one of them',
       );
-  if (upgrade === 'none' && reboot === 'never' && nodeEntries.every(([, entry]) => (entry.reboot ?? reboot) === 'never'))
+  const rebootsNoNode = reboot === 'never' && nodeEntries.every(([, entry]) => (entry.reboot ?? reboot) === 'never');
+  if (upgrade === 'none' && rebootsNoNode)
     addSchemaIssue(context, 'reboot', 'is set to never and upgrade is set to none, so a run would do nothing: change one of them');
   const schedules = Object.entries(config.schedules);
   for (const [name, entry] of schedules)
-    if ((entry.upgrade ?? upgrade) === 'none' && entry.reboot === 'never')
+    if (
+      (entry.upgrade ?? entry.reboot) !== undefined &&
+      (entry.upgrade ?? upgrade) === 'none' &&
+      (entry.reboot === undefined ? rebootsNoNode : entry.reboot === 'never')
+    )
       addSchemaIssue(
         context,
-        ['schedules', name, 'reboot'],
-        'is set to never and upgrade is set to none, so a run would do nothing: change one of them',
+        ['schedules', name, entry.reboot === undefined ? 'upgrade' : 'reboot'],
+        'leaves this schedule with upgrade: none and reboot: never, so a run would do nothing: change one of them',
       );
   const hasSecuritySchedule = schedules.some(([, entry]) => entry.upgrade === 'security');
   if (

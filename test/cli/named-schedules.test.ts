@@ -95,6 +95,20 @@ test('plan, check, rehearse and run take a schedule by its name', async () => {
   assert.deepEqual(countPending(program), [2, 1, 2]);
 });
 
+test('saves and replays the rehearsal of a schedule that overrides the top-level keys', async () => {
+  const program = await createProgram('node: { schedule: daily 03:00, targets: pve1, upgrade: full, windows: daily 03:00-05:00 }');
+  program.config += 'upgrade: security\nupgrade_also: [vim]\n';
+  program.written.set('saved.yaml', '# The twin of an earlier cluster');
+  for (const options of [
+    ['--schedule', 'node', '--save', 'saved.yaml'],
+    ['--scenario', 'saved.yaml'],
+  ]) {
+    const rehearsal = await program.calls(['rehearse', ...options]);
+    assert.equal(rehearsal.exit, 0, oneLine(rehearsal));
+    assert.match(oneLine(rehearsal), /pve1: done, 2 packages/);
+  }
+});
+
 test('refuses an unknown schedule, and options that would change what a schedule covers', async () => {
   const program = await createProgram(wiki);
   assert.match(oneLine(await program.calls(['run', '--yes', '--schedule', 'wikki'])), /there is no schedule wikki.*did you mean wiki/i);
