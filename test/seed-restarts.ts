@@ -14,23 +14,13 @@ const updates: readonly PackageSpec[] = [
 ];
 
 export function addUpdatesThatMayNeedRestart(drawn: SeedWorld, stream: RandomStream): SeedWorld {
-  const { guests, machines } = drawn.world;
   const extend = <Os extends OsSpec>(os: Os): Os => {
     if (os.pending === undefined) return os;
     // A kernel or dbus would make the restart certain.
-    const others = stream.chance(0.6) ? os.pending.filter(({ name }) => !/^(dbus$|linux-image-)/.test(name)) : os.pending;
+    const others = stream.chance(0.6) ? os.pending.filter(isRestartUncertain) : os.pending;
     return { ...os, pending: [...others, ...updates.filter(() => stream.chance(0.3))] };
   };
-  const mapValues = <Value>(all: Readonly<Record<string, Value>>, change: (value: Value) => Value) =>
-    Object.fromEntries(Object.entries(all).map(([key, value]) => [key, change(value)]));
-  const world = {
-    ...drawn.world,
-    ...(guests && {
-      guests: mapValues(guests, (guest) => (guest.inside === undefined ? guest : { ...guest, inside: extend(guest.inside) })),
-    }),
-    ...(machines && { machines: mapValues(machines, extend) }),
-  };
-  return { ...drawn, world };
+  return mapSystems(drawn, extend);
 }
 
 /** Sets `restart_for_fixes`. Some nodes get nothing but library updates, so that the setting decides about their reboot. */
@@ -42,4 +32,41 @@ export function chooseFixRestarts(drawn: SeedWorld, stream: RandomStream): SeedW
   });
   const config = { ...drawn.config, restart_for_fixes: stream.pick(['none', 'all', 'all']) };
   return { ...drawn, world: { ...drawn.world, nodes: Object.fromEntries(nodes) }, config };
+}
+
+type Entries = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+
+/** Gives most guests and machines `reboot: always`, and removes the updates that would restart them anyway. */
+export function restartAfterEveryUpgrade(drawn: SeedWorld, stream: RandomStream): SeedWorld {
+  const { guests, machines } = drawn.config as { readonly guests: { readonly patch?: Entries }; readonly machines?: Entries };
+  const addSetting = (entries: Entries): Entries =>
+    mapValues(entries, (entry) => (entry['kind'] !== 'unifi' && stream.chance(0.7) ? { reboot: 'always', ...entry } : entry));
+  const config = {
+    ...drawn.config,
+    ...(guests.patch && { guests: { ...guests, patch: addSetting(guests.patch) } }),
+    ...(machines && { machines: addSetting(machines) }),
+  };
+  const withoutRestarts = <Os extends OsSpec>(os: Os): Os =>
+    os.pending === undefined ? os : { ...os, pending: os.pending.filter(isRestartUncertain) };
+  return { ...mapSystems(drawn, withoutRestarts), config };
+}
+
+function isRestartUncertain({ name }: PackageSpec): boolean {
+  return !/^(dbus$|linux-image-)/.test(name);
+}
+
+function mapSystems(drawn: SeedWorld, change: <Os extends OsSpec>(os: Os) => Os): SeedWorld {
+  const { guests, machines } = drawn.world;
+  const world = {
+    ...drawn.world,
+    ...(guests && {
+      guests: mapValues(guests, (guest) => (guest.inside === undefined ? guest : { ...guest, inside: change(guest.inside) })),
+    }),
+    ...(machines && { machines: mapValues(machines, change) }),
+  };
+  return { ...drawn, world };
+}
+
+function mapValues<Value>(all: Readonly<Record<string, Value>>, change: (value: Value) => Value): Readonly<Record<string, Value>> {
+  return Object.fromEntries(Object.entries(all).map(([key, value]) => [key, change(value)]));
 }

@@ -19,7 +19,7 @@ import { addNegativeHaRules, offerPve93 } from './seed-proxmox.ts';
 import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter } from './seed-underneath.ts';
 import type { SeedWorld } from './seed-world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
-import { addUpdatesThatMayNeedRestart, chooseFixRestarts } from './seed-restarts.ts';
+import { addUpdatesThatMayNeedRestart, chooseFixRestarts, restartAfterEveryUpgrade } from './seed-restarts.ts';
 import { letUpdateCommandsUpgrade } from './seed-update-commands.ts';
 import { addNodeSettings } from './seed-node-settings.ts';
 
@@ -497,6 +497,7 @@ const settings: Readonly<Record<string, Setting>> = {
   nodes: { chance: 0.25, set: addNodeSettings },
   'updates that may need a restart': { chance: 0.6, set: addUpdatesThatMayNeedRestart },
   restart_for_fixes: { chance: 0.15, set: chooseFixRestarts },
+  'reboot: always for guests and machines': { chance: 0.15, set: restartAfterEveryUpgrade },
   // This comes last, because the other settings write the keys that it translates.
   selectors: { chance: 0.35, set: useSelectors },
 };
