@@ -14,6 +14,7 @@ import { listScenarioKeys, type ScenarioKeys } from './scenario-keys.ts';
 import { runConfigShow } from './config-show.ts';
 import { createTimerService } from './stored-approval.ts';
 import { probeWebRoutes, type WebRoute } from './web-routes.ts';
+import { publishPackages } from '../sim/packages/apt.ts';
 
 const folder = new URL('released/', import.meta.url);
 const now = await collectPublicInterface();
@@ -173,13 +174,15 @@ for (const release of readdirSync(folder)) {
       const { files } = service.disk;
       const diff = await service.calls(['plan', 'diff', digest, digest]);
       assert.deepEqual([diff.exit, diff.err], [Exit.ok, ''], 'the kept plan must still open');
+      const isOutdated = name === 'nodes-and-guests';
+      if (isOutdated) publishPackages(service.world.node('pve2'), [{ name: 'tzdata', from: '2025b-4', to: '2026a-1' }]);
       service.startedByTimer = true;
       assert.equal(await service.runs(), Exit.ok, service.log);
       const patched = /run finished: patched ([^;\n]*)/.exec(service.log)?.[1] ?? service.log;
       for (const machine of machines) assert.ok(patched.includes(machine), `${machine} is missing in: ${patched}`);
       assert.deepEqual(
-        service.world.nodes.flatMap(({ apt }) => apt.pending),
-        [],
+        service.world.nodes.flatMap(({ apt }) => apt.pending.map((update) => update.name)),
+        isOutdated ? ['tzdata'] : [],
       );
       assert.equal(files.has('approved.json'), false, 'an approval is valid for one run');
     });

@@ -27,6 +27,8 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],
+    'gates/approval-coverage': ['test/model/plan/plan-facts.test.ts', 'test/cli/approvals-of-0.5.0/clusters.test.ts'],
+    'engine/planning/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
     'gates/guest-failures': ['test/gates/guest-failures.test.ts'],
     'gates/lead-node-health': ['test/gates/lead-node.test.ts'],
     'gates/node-health/cluster-areas': [nodeHealthTable],

@@ -10,7 +10,7 @@ import {
 import { emptyPackageSet, isSecurityUpdate, type PackageSet, type WithheldUpdate } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
-import type { Plan } from '../../model/plan/plan.ts';
+import { isSkippedAsUpToDate, type Plan, type SkipReason } from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import type { RunContext } from '../run-context.ts';
@@ -45,12 +45,22 @@ async function findApprovedPlan(
   return wasApproved || [...nodePlans, ...machines].some(({ set }) => set !== undefined && hasApprovalPin(set)) ? run.plan : undefined;
 }
 
-/** A machine that the plan does not know is not limited, so that the admission gate sees it as a further machine. */
+/**
+ * A machine that the plan does not know or could not patch is not limited. Either it is skipped for its real reason again, or the admission
+ * gate sees it as a further machine.
+ */
 function listApprovedVersions({ nodePlans, machines = [], skippedMachines }: Plan): ApprovedVersions {
   return new Map<string, PackageSet>([
-    ...skippedMachines.map(({ subject, leftByApproval = [] }) => [subject, addWithheldUpdates(emptyPackageSet, leftByApproval)] as const),
+    ...skippedMachines
+      .filter(hadNothingToInstall)
+      .map(({ subject, leftByApproval = [] }) => [subject, addWithheldUpdates(emptyPackageSet, leftByApproval)] as const),
     ...[...nodePlans, ...machines].map(({ node, set = emptyPackageSet }) => [node, set] as const),
   ]);
+}
+
+function hadNothingToInstall(reason: SkipReason): boolean {
+  const { hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart } = reason;
+  return isSkippedAsUpToDate(reason) || [hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart].includes(true);
 }
 
 /**

@@ -54,3 +54,13 @@ for (const [work, config, change] of furtherWork)
     assert.ok(program.log.includes(work), program.log);
     assert.equal(program.world.node('pve2').apt.pending.length, 2);
   });
+
+test('a guest that the plan had to skip voids the approval once it can be patched', async () => {
+  const program = await approvePlan(
+    world.replace('inside: {', 'inside: { files: { /etc/proxroll/hold: busy },'),
+    'guests.patch: { 202: web }',
+  );
+  program.world.node('ct 202 (web)').files.delete('/etc/proxroll/hold');
+  assert.equal(await runTimer(program), Exit.blocked, program.log);
+  assert.ok(program.log.includes('ct 202 (web): is patched too'), program.log);
+});

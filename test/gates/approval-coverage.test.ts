@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { listUnapprovedWork } from '../../src/gates/approval-coverage.ts';
+import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import {
+  buildMachineStep,
+  buildNodeStep,
+  buildPackageSet,
+  buildTestMachinePlan,
+  buildTestNodePlan,
+  buildTestPlan,
+} from '../plan-builders.ts';
+
+const node = (changes: Partial<NodePlan>, ...kinds: readonly string[]): Plan =>
+  buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: kinds.map((kind) => buildNodeStep(kind)), ...changes })] });
+const guest = (changes: Partial<MachinePlan>, ...kinds: readonly string[]): Plan =>
+  buildTestPlan({ machines: [buildTestMachinePlan({ steps: kinds.map((kind) => buildMachineStep(`guests:${kind}`)), ...changes })] });
+const hook = (subject: string): Plan =>
+  buildTestPlan({ hooks: [{ name: 'pool', subjects: [subject], before: ['/bin/a'] } as unknown as NonNullable<Plan['hooks']>[number]] });
+const noPackages = { set: buildPackageSet({ changes: [] }) };
+const mayRestart = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
+
+const cases: readonly (readonly [change: string, approved: Plan, plan: Plan, work: readonly string[]])[] = [
+  ['fewer packages', node({}, 'upgrade'), node(noPackages, 'upgrade'), []],
+  ['a further package', node(noPackages, 'upgrade'), node({}, 'upgrade'), ['pve2: added: nano=8.4-2; no longer pending: none']],
+  ['a further reboot', node({}, 'upgrade'), node({}, 'upgrade', 'reboot'), ['pve2: is rebooted']],
+  [
+    'a dropped drain',
+    node({ steps: [buildNodeStep('drain', { why: 'drain: always' }), buildNodeStep('upgrade')] }),
+    node({}, 'upgrade'),
+    ['pve2: is no longer drained before the upgrade'],
+  ],
+  [
+    'a drain that is dropped with a package',
+    node({ steps: [buildNodeStep('drain', { why: 'drain: always' }), buildNodeStep('upgrade')] }),
+    node(noPackages, 'upgrade'),
+    [],
+  ],
+  ['a drain that is dropped with the reboot', node({}, 'drain', 'upgrade', 'reboot'), node({}, 'upgrade'), []],
+  ['a possible restart that has become certain', guest(mayRestart, 'upgrade'), guest({}, 'upgrade', 'restart'), []],
+  ['a further possible restart, which the run leaves out', guest({}, 'upgrade'), guest(mayRestart, 'upgrade'), []],
+  ['a further restart', guest({}, 'upgrade'), guest({}, 'upgrade', 'restart'), ['ct 201 (dns): is rebooted']],
+  ['a further step', guest({}, 'upgrade'), guest({}, 'upgrade', 'agent'), ['ct 201 (dns): has further steps: agent']],
+  ['a dropped snapshot', guest({}, 'snapshot', 'upgrade'), guest({}, 'upgrade'), ['ct 201 (dns): no longer gets a snapshot']],
+  ['a snapshot that is dropped with the upgrade', guest({}, 'snapshot', 'upgrade', 'restart'), guest({}, 'restart'), []],
+  ['a dropped hook', hook('pve2'), buildTestPlan(), ['hook pool: no longer runs']],
+  ['a hook that is dropped with its guest', hook('vm 101 (db)'), buildTestPlan(), []],
+];
+
+for (const [change, approved, plan, work] of cases)
+  test(`an approval ${work.length === 0 ? 'covers' : 'does not cover'} ${change}`, () => {
+    assert.deepEqual(listUnapprovedWork(approved, plan, { on_repository_change: 'pause' }), work);
+  });
