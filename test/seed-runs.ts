@@ -25,6 +25,7 @@ import { configSchema } from '../src/config/schema.ts';
 import { drawHaServiceUpdate } from './seed-ha-updates.ts';
 import { drawMixedVersions } from './seed-proxmox.ts';
 import { drawShutdownFallback } from './seed-shutdown-fallback.ts';
+import { drawChangesAfterApproval } from './seed-approvals.ts';
 
 export interface SeedResult {
   readonly seed: number;
@@ -86,6 +87,7 @@ function generateScenario(seed: number): GeneratedScenario {
       ...drawCanaryBackups(seed, uniformWorld, config),
       ...drawBadKernel(seed, uniformWorld),
       ...drawBrokenReturn(seed, uniformWorld),
+      ...(start.approved === 'stored' ? drawChangesAfterApproval(seed, uniformWorld) : []),
     ],
     world = uniformWorld,
   } = (start.trigger === undefined && start.approved === undefined ? drawDrain(seed, uniformWorld) : undefined) ?? {};

@@ -2,6 +2,8 @@
 import { parse, stringify } from 'yaml';
 import type { RandomStream } from '../../../sim/runtime/random.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
+import { buildKernelPackageSpec } from '../../../sim/packages/apt-state.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
 
 type Settings = Readonly<Record<string, unknown>>;
 
@@ -52,4 +54,12 @@ function publishAsSecurityUpdates({ world }: SimulatedProgram): Promise<void> {
   for (const { apt } of [...world.guests.all.flatMap(({ inside }) => inside ?? []), ...world.machines.all])
     apt.pending = apt.pending.map((update) => ({ ...update, origin: 'Debian-Security:13/stable-security' }));
   return Promise.resolve();
+}
+
+/** Neither voids an approval in most clusters, and the newer updates would need restarts. */
+export function publishUpdatesAndCreateVm({ world }: SimulatedProgram): void {
+  const libc = { name: 'libc6', to: '2.99-1', origin: 'Debian-Security:13/stable-security' };
+  for (const node of world.nodes) publishPackages(node, [libc, buildKernelPackageSpec(node.runningKernel.replace(/-\d+-/, '-99-'))]);
+  for (const machine of world.allMachines) if (machine.system === 'debian') publishPackages(machine, [libc]);
+  world.addGuest(890, { kind: 'qemu', name: 'scratch', on: world.nodes.at(-1)?.name ?? '', memoryBytes: 2 ** 29 });
 }

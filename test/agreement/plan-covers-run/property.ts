@@ -3,7 +3,8 @@
  * goes down, and a run that is bound to a plan interrupts nothing else, whatever has changed since. In turn, they say that a machine may
  * restart only if one of its updates can cause that.
  *
- * Every fifth seed lets the timer run without an approval. The others approve a plan and then change something.
+ * Every fifth seed lets the timer run without an approval. The others approve a plan and then change something. In half of those, newer
+ * updates and a VM appear too.
  */
 import { parse } from 'yaml';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
@@ -11,7 +12,7 @@ import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { openCluster, type TestCluster } from '../clusters.ts';
 import { openStartDialog, parsePlanText, sendAdvanceNotice, type Announcement } from './announcements.ts';
-import { changesAfterApproval, editConfig } from './changes.ts';
+import { changesAfterApproval, editConfig, publishUpdatesAndCreateVm } from './changes.ts';
 
 export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Promise<readonly string[]> {
   const change = changesAfterApproval[(seed % (changesAfterApproval.length + 1)) - 1];
@@ -29,6 +30,7 @@ export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Pr
   const violations = await announceAndRun(program, ['approve', '--yes'], async () => {
     program.config = config;
     await apply?.(program);
+    if (new SeededRandom(seed).stream('newer updates').chance(0.5)) publishUpdatesAndCreateVm(program);
   });
   // The timer refuses a plan that has changed, so the new one is approved.
   const later = program.log.includes(' began on ') ? [] : await announceAndRun(program, ['approve', '--yes']);
