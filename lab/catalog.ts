@@ -70,6 +70,12 @@ export const proofCatalog = {
     variants: bothSuites,
     cost: { minutes: 5 },
   },
+  'approved-versions': {
+    usage: 'DEB',
+    summary: 'the timer installs exactly the approved versions after the repository has gained newer ones or lost approved ones',
+    variants: bothSuites,
+    cost: { minutes: 2 },
+  },
   routers: {
     usage: 'DEB',
     summary: 'two nodes whose real quorum device is behind a routing guest keep their quorum',

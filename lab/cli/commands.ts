@@ -34,6 +34,7 @@ import type { LabRequest } from './request.ts';
 import type { Verdict } from '../verification/verdict.ts';
 import { proveUpdates } from '../updates/prove.ts';
 import { proveHooks } from '../hooks/prove.ts';
+import { proveApprovedVersions } from '../approved-versions/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
@@ -44,6 +45,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   drain: proveDrain,
   routers: proveRouters,
   'bad-updates': proveBadUpdates,
+  'approved-versions': proveApprovedVersions,
   'update-commands': proveUpdateCommands,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,

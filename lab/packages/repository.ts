@@ -3,7 +3,7 @@
  * upgrade is published by adding packages and rewriting the index.
  */
 import { createReadStream } from 'node:fs';
-import { chmod, cp, mkdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { basename, dirname, join, normalize } from 'node:path';
 import type { Server } from 'node:http';
@@ -58,6 +58,14 @@ export class LabAptRepository {
     if (!(await exists(join(this.folder, 'debian/dists', this.suite))))
       await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
     return archives;
+  }
+
+  /** Takes packages out of the Proxmox source, and rewrites the index. */
+  async remove(packages: readonly Pick<DebianPackage, 'name' | 'version'>[]): Promise<void> {
+    const pool = join(this.folder, 'debian/pve', this.#pool);
+    for (const file of await readdir(pool))
+      if (packages.some(({ name, version }) => file.startsWith(`${name}_${version}_`))) await rm(join(pool, file));
+    await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'Proxmox');
   }
 
   /** Builds packages and offers them in the Debian source. A release must have been published before. */
