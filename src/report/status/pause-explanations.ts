@@ -192,7 +192,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means:
       'The maintenance window has closed, or leaves too little time for the next node or reboot. No node is offline, but one may be drained or still need its reboot.',
     fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window. To continue right away: `proxroll resume --now`.',
-    more: 'When the run continues in the next window, it installs the updates that are available at that time. That includes guests and other machines. A run whose plan was confirmed or approved installs only the planned packages instead, and pauses if they have changed.',
+    more: 'When the run continues in the next window, it installs the updates that are available at that time. That includes guests and other machines. A run whose plan was approved for the timer installs the approved versions instead. A run whose plan was confirmed installs only the planned packages, and pauses if they have changed.',
   },
   'run.deadline': {
     means: 'There is not enough time to patch the next node within the time limit for the whole run (`deadlines.run`). No node is offline.',

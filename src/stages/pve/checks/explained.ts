@@ -9,7 +9,7 @@ import type { CheckName } from './preflight.ts';
 export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rollback', ProblemCodeExplanation>> = {
   approval: {
     means:
-      'The timer runs only approved plans (`timer: approved-plans`). This plan has not been approved, or the cluster has changed since the approval.',
+      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further restart, shutdown or machine. Newer versions alone do not cause this, except on machines with dnf or apk.',
     fix: 'Review the plan with `proxroll plan`, then run `proxroll approve`. To start it right away, use `proxroll run`.',
   },
   rollback: {
