@@ -15,8 +15,7 @@ const node = (changes: Partial<NodePlan>, ...kinds: readonly string[]): Plan =>
   buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: kinds.map((kind) => buildNodeStep(kind)), ...changes })] });
 const guest = (changes: Partial<MachinePlan>, ...kinds: readonly string[]): Plan =>
   buildTestPlan({ machines: [buildTestMachinePlan({ steps: kinds.map((kind) => buildMachineStep(`guests:${kind}`)), ...changes })] });
-const hook = (subject: string): Plan =>
-  buildTestPlan({ hooks: [{ name: 'pool', subjects: [subject], before: ['/bin/a'] } as unknown as NonNullable<Plan['hooks']>[number]] });
+const hook = (subject: string): Plan => buildTestPlan({ hooks: [{ name: 'pool', subjects: [subject], before: ['/bin/a'] }] });
 const noPackages = { set: buildPackageSet({ changes: [] }) };
 const mayRestart = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
 
