@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runSchedulesSeed } from './seed-schedules.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
-for (const seed of [2, 3])
+for (const seed of [3, 24])
   test(`several schedules take turns: seed ${seed}`, async () => {
     const { wrong, rehearsal } = await runSchedulesSeed(seed, runProxrollAgent);
     assert.deepEqual(wrong, []);
