@@ -1,6 +1,7 @@
 /** Tests how `proxroll rollback` takes over from a paused run, through the real command line and service. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { FakeTerminal } from '../../report/fake-terminal.ts';
@@ -93,3 +94,15 @@ for (const [command, kernel] of [
     assert.match((await call('reject')).text, /6.17.4-2/);
     assert.equal(program.disk.files.has('unfinished'), false);
   });
+
+test('records the reason of a rollback across a crash, and keeps it out of the bundle of the ended run', async () => {
+  const { program, call, killServiceAt } = await createPausedRun();
+  killServiceAt('run.abandoned');
+  await program.calls(['rollback', 'pve3', '--yes', '--reason', 'INC-77']);
+  program.onRunEvent = () => undefined;
+  await call('resume');
+  const [ended, rollback] = JSON.parse((await program.calls(['history', '--json'])).out);
+  assert.deepEqual([ended.startReason, rollback.startReason, rollback.isDirectStart], [undefined, 'INC-77', undefined]);
+  await program.calls(['bundle', ended.run, '-o', 'bundle.tar.gz']);
+  assert.equal(gunzipSync(program.written.get('bundle.tar.gz') ?? '').includes('INC-77'), false);
+});
