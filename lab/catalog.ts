@@ -184,6 +184,12 @@ export const proofCatalog = {
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
     cost: { minutes: 3 },
   },
+  schedules: {
+    usage: 'DEB [--previous DEB]',
+    summary: 'two named schedules on the real timer, one due while the other reboots the node, after an upgrade from the previous release',
+    variants: [['trixie', '--nodes', '1']],
+    cost: { minutes: 3 },
+  },
   hooks: {
     usage: 'DEB',
     summary: "real hooks across the local node's reboot, including ones that hang, flood their output or leave children",

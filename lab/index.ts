@@ -136,6 +136,7 @@ async function downloadProofDependencies({ command, suite, previous, ceph, insta
     case 'handover':
     case 'package-upgrade':
     case 'drained-upgrade':
+    case 'schedules':
       await access(previous ?? (await buildPreviousReleasePackage()));
       break;
     case 'loaders':

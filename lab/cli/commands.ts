@@ -35,6 +35,7 @@ import type { Verdict } from '../verification/verdict.ts';
 import { proveUpdates } from '../updates/prove.ts';
 import { proveHooks } from '../hooks/prove.ts';
 import { proveApprovedVersions } from '../approved-versions/prove.ts';
+import { proveSchedules } from '../schedules/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
@@ -66,6 +67,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   exporters: proveExporters,
   alertmanager: proveAlertmanager,
   hooks: proveHooks,
+  schedules: proveSchedules,
   rehearse: proveRehearsal,
 };
 
