@@ -60,6 +60,18 @@ const everyMetric: Required<ClusterMetrics> = {
   refusedAtMs: 1,
   lastRun,
   lostDrain: lastRun.drained,
+  areNodesScheduled: true,
+  schedules: [
+    {
+      name: 'nightly',
+      times: ['daily 03:00'],
+      nextRunAtMs: 1,
+      lastRun: { run: '20251122-0300-3fa9', outcome: 'finished', atMs: 1 },
+      lastSuccessAtMs: 1,
+      staleAtMs: 1,
+      requiresApproval: true,
+    },
+  ],
   nodes: [node],
   machines: [machine],
   updates: [{ stage: 'guests', ...assessInventoryRow(buildGuestRow(100, 'web', { reading }), inventoryNowMs) }],

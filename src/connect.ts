@@ -24,6 +24,7 @@ import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
+import { listScheduleNames } from './engine/schedules/holding-run.ts';
 import { createInventoryListener } from './inventory/run-listener.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournald } from './logging/journald.ts';
@@ -160,7 +161,15 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
     });
     const alarms = createAlarmLog(store, (err) => log.warn({ err }, 'some receivers of an alarm may not be notified when its run ends'));
     listeners.push(
-      createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink), alarms),
+      createNotificationListener(
+        sender,
+        clock,
+        loaded.host,
+        runtime.config.web_address,
+        existsSync(webUiEnabledSymlink),
+        alarms,
+        listScheduleNames(runtime.config),
+      ),
     );
   }
   return combineRunListeners(listeners);

@@ -3,13 +3,32 @@ groups:
   - name: proxroll
     rules:
       - alert: ProxrollStale
-        expr: time() - proxroll_last_success_timestamp_seconds > 8 * 86400
+        # If named schedules cover all nodes, the next rule follows their own times instead.
+        expr: time() - proxroll_last_success_timestamp_seconds > 8 * 86400 unless proxroll_nodes_scheduled == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: 'No patch run of {{ $labels.cluster }} has succeeded for {{ $value | humanizeDuration }}'
           description: 'A weekly run was missed, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll history, systemctl list-timers proxroll.timer'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollStale
+        expr: time() - proxroll_schedule_stale_timestamp_seconds > 0
+        for: 15m
+        labels: { severity: warning, scope: schedule }
+        annotations:
+          summary: 'The schedule {{ $labels.schedule }} of {{ $labels.cluster }} should have succeeded {{ $value | humanizeDuration }} ago'
+          description: 'Its run was missed, held up, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll status'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollScheduleRefused
+        expr: proxroll_schedule_start_refused == 1 unless proxroll_schedule_held_up == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The schedule {{ $labels.schedule }} of {{ $labels.cluster }} was not started'
+          description: 'On the node where proxroll runs: proxroll status says why and what to do'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#3{{ end }}'
 
       - alert: ProxrollFailed
         expr: proxroll_last_run_result{result="failed"} == 1
@@ -44,7 +63,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The patch run of {{ $labels.cluster }} waits for you'
-          description: 'On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
+          description: '{{ range printf "proxroll_schedule_held_up{cluster=%q} == 1" $labels.cluster | query | sortByLabel "schedule" }}It holds up the schedule {{ .Labels.schedule }}. {{ end }}On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#4{{ end }}'
 
       - alert: ProxrollDrainLong

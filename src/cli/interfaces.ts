@@ -8,6 +8,7 @@ import type { JournalEntry } from '../model/run/event.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { ReleaseAssessment } from '../stages/pve/release-upgrade/assess.ts';
+import type { ScheduleStatus } from '../model/run/schedule-status.ts';
 import type { Finding } from '../model/run/finding.ts';
 import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold.ts';
 import type { GuestListRow } from '../model/guests/guest.ts';
@@ -171,12 +172,15 @@ export interface CliActions {
   /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */
   approve(digest: string | undefined, reason?: string, schedule?: string): Promise<void>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
-  getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
+  getNextTimerStart(): Promise<{ readonly startsMs: number } | undefined>;
+  /** Returns `undefined` if the configuration has no named schedules. */
+  readSchedules(): Promise<readonly ScheduleStatus[] | undefined>;
+  wasRunAnnounced(schedule: string, startsMs: number): Promise<boolean>;
   /**
    * Sends a notification with the plan of the upcoming run, if `upcoming` is given. Also records that the run scheduled for `startsMs` has
    * been announced.
    */
-  announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly cluster: ClusterState }): Promise<void>;
+  announceRun(schedule: string, startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly cluster: ClusterState }): Promise<void>;
   /** Discovers the cluster and builds a plan like the `plan` method, but through a read-only shell. */
   observe(): Promise<PlanResult & { readonly record: PlanningRecord }>;
   /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */

@@ -46,8 +46,10 @@ function usesTimerConfigFile({ globals: { configFile = defaultConfigFile } }: Cl
 /**
  * Describes when the next scheduled run starts. The time comes from systemd, so it is correct even if the timer differs from the
  * configuration.
+ *
+ * @param listsSchedules - False if the caller shows the next run of each named schedule itself.
  */
-export async function describeNextScheduledRun(session: CliSession): Promise<NextScheduledRun | undefined> {
+export async function describeNextScheduledRun(session: CliSession, listsSchedules = true): Promise<NextScheduledRun | undefined> {
   const timer = await readTimer(session);
   if (timer === undefined) return undefined;
   if (!timer.known) return { notes: [`The next scheduled run is unknown: ${timer.why}`] };
@@ -55,8 +57,8 @@ export async function describeNextScheduledRun(session: CliSession): Promise<Nex
   const { isActive, nextStartMs: startsMs } = timer.value;
   if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
-  const starts =
-    startsMs !== undefined && hasNamedSchedules(config) ? listNextStarts(session, config) : [formatNextStart(startsMs, config)];
+  const namedStarts = listsSchedules ? listNextStarts(session, config) : [];
+  const starts = startsMs !== undefined && hasNamedSchedules(config) ? namedStarts : [formatNextStart(startsMs, config)];
   return { ...omitUndefined({ startsMs }), notes: [...starts, ...issues] };
 }
 

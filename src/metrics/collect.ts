@@ -27,6 +27,9 @@ import type { Runtime } from '../engine/runtime.ts';
 import { findUnverifiedDrainedNode } from '../engine/journal/drained-node.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
+import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
+import type { Config } from '../config/schema.ts';
+import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { isRestartOnlyForFixes } from '../model/restart-need.ts';
 import { listAllRebootReasons, listCurrentRebootReasons, listNonKernelRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
@@ -78,6 +81,25 @@ export function markRemovedMachinesInMetricsHistory(
     return [machine, { ...rest, ...(isGone ? { gone: true as const } : {}) }] as const;
   });
   return { ...before, machines: Object.fromEntries(machines) };
+}
+
+/** Records when each schedule was first seen, and forgets those that were removed. */
+export function addSchedulesToMetricsHistory(
+  { schedulesSinceMs, ...before }: MetricsHistory,
+  config: Config,
+  nowMs: number,
+): MetricsHistory {
+  if (!hasNamedSchedules(config)) return before;
+  const known = new Map(Object.entries(schedulesSinceMs ?? {}));
+  return { ...before, schedulesSinceMs: Object.fromEntries(listSchedules(config).map(({ name }) => [name, known.get(name) ?? nowMs])) };
+}
+
+/** Returns `undefined` without named schedules. */
+export function areAllNodesScheduled(config: Config, cluster: ClusterState): boolean | undefined {
+  if (!hasNamedSchedules(config)) return undefined;
+  const upgrading = listSchedules(config).filter((schedule) => schedule.config.upgrade !== 'none');
+  const scheduled = upgrading.flatMap((schedule) => resolveScheduleScope(schedule, cluster).nodes);
+  return cluster.nodes.every(({ name }) => scheduled.includes(name));
 }
 
 /** Records when the node's oldest pending security fix was published. */
@@ -154,10 +176,10 @@ function findLostDrain({ lock, ownNode }: ClusterState, lastRun: RunState | unde
   return holder?.node === ownNode ? { node: holder.manualNode, sinceMs: holder.sinceMs } : undefined;
 }
 
-/** Describes what the next scheduled run is expected to do. */
+/** Describes what the next run of each schedule is expected to do. */
 export interface NextRunForecast {
-  /** Whether the timer will start a run. */
-  readonly isScheduled: boolean;
+  /** Returns whether the timer will start a run that may restart this guest or other machine. */
+  readonly mayRestart: (stage: string, machine: string) => boolean;
   /** The nodes that the next run will reboot. */
   readonly reboots: readonly string[];
   /** The nodes whose unused security fixes are meant to wait for their next reboot. */
@@ -166,9 +188,12 @@ export interface NextRunForecast {
   readonly restartsWithNodes: (guest: string) => boolean;
 }
 
-function isRestartLeft({ machine, restartLeft, awaitsNextRestart }: MachinePatchStatus, forecast: NextRunForecast | undefined): boolean {
+function isRestartLeft(
+  { stage, machine, restartLeft, awaitsNextRestart }: MachinePatchStatus,
+  forecast: NextRunForecast | undefined,
+): boolean {
   if (awaitsNextRestart === true) return false;
-  return forecast?.isScheduled === false || (restartLeft === true && forecast?.restartsWithNodes(machine) !== true);
+  return (restartLeft === true || forecast?.mayRestart(stage, machine) === false) && forecast?.restartsWithNodes(machine) !== true;
 }
 
 export function forecastNextRun(
@@ -176,12 +201,20 @@ export function forecastNextRun(
   clusterState: ClusterState,
   isScheduled: boolean,
 ): NextRunForecast {
+  const schedules = (isScheduled ? listSchedules(config) : []).map((schedule) => ({
+    ...schedule,
+    ...resolveScheduleScope(schedule, clusterState),
+  }));
   // Planning the migrations of a large cluster takes seconds, so it is done only if a reboot or a restart depends on it.
   let nodePlans: readonly NodePlan[] | undefined;
-  const getNodePlans = () => (nodePlans ??= isScheduled ? stages.nodes.plan(clusterState, config, []).nodePlans : []);
+  const getNodePlans = () =>
+    (nodePlans ??= schedules.flatMap(({ nodes, settings, config: own }) =>
+      nodes.length === 0 ? [] : stages.nodes.plan(clusterState, own, settings?.targets === undefined ? [] : nodes).nodePlans,
+    ));
   const isRebootDue = clusterState.nodes.some((node) => isRebootPending(buildNodeMetrics(node)));
   return {
-    isScheduled,
+    mayRestart: (stage, machine) =>
+      schedules.some(({ settings, includesMachine }) => settings?.reboot !== 'never' && includesMachine(stage, machine)),
     reboots: isRebootDue ? getNodePlans().flatMap(({ node, rebootReasons }) => (rebootReasons.length > 0 ? [node] : [])) : [],
     awaitNextReboot: clusterState.nodes.flatMap((node) =>
       needsRebootOnlyForFixes(node) && !rebootsNodeForFixes(config, node.name) ? [node.name] : [],

@@ -17,6 +17,8 @@ import { readStepProgress } from '../engine/journal/progress.ts';
 import { readClusterHold } from '../engine/safety/cluster-hold.ts';
 import { readMachinePatchStatuses } from '../engine/lifecycle/run-stages.ts';
 import {
+  addSchedulesToMetricsHistory,
+  areAllNodesScheduled,
   forecastNextRun,
   buildMetrics,
   markRemovedMachinesInMetricsHistory,
@@ -45,6 +47,9 @@ import type { Inventory } from '../model/inventory/inventory.ts';
 import { knownValue, type QueryResult } from '../model/query-result.ts';
 import { addInventoryToMetrics } from './inventory-metrics.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
+import { hasNamedSchedules } from '../config/schedules.ts';
+import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
+import type { ScheduleStatus } from '../model/run/schedule-status.ts';
 
 export interface MetricsWriter {
   /**
@@ -79,6 +84,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   let inventory: QueryResult<Inventory> | undefined;
   let forecast: NextRunForecast | undefined;
   let lastRun: RunState | undefined;
+  /** Reading the schedules opens several journals, so it is repeated only after an event that can change them. */
+  let schedules: { readonly statuses: readonly ScheduleStatus[] | undefined } | undefined;
   let isPollingApt = false;
   let queue: Promise<void> = Promise.resolve();
 
@@ -87,11 +94,18 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     queue = queue
       .then(async () => {
         const before = await readMetricsHistory(store);
-        const after = await update(before);
+        const after = addSchedulesToMetricsHistory(await update(before), runtime.config, clock.now());
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
         const common = { version: runtime.version, web: runtime.config.web_address, machines, isExecuting: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
-        const metrics = buildMetrics(after, { ...common, ...omitUndefined({ cluster: clusterState, nextRun: forecast }), ...run });
+        schedules ??= { statuses: await readSchedulesForMetrics(runtime, true) };
+        const metrics = {
+          ...buildMetrics(after, { ...common, ...omitUndefined({ cluster: clusterState, nextRun: forecast }), ...run }),
+          ...omitUndefined({
+            schedules: schedules.statuses,
+            areNodesScheduled: clusterState && areAllNodesScheduled(runtime.config, clusterState),
+          }),
+        };
         inventory ??= await readInventory(store);
         await write(
           await formatPrometheusMetrics(
@@ -137,10 +151,18 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
       const step = event.type === 'step.done' ? state.steps.get(event.step)?.step : undefined;
       if (step?.kind === 'fetch') recordOldestFix(step.node, state);
       if (event.type === 'step.started') void pollAptProgress();
-      if (updatingEvents.includes(event.type)) enqueueUpdate((history) => addRunToMetricsHistory(history, state));
+      if (!updatingEvents.includes(event.type)) return;
+      enqueueUpdate((history) => {
+        if (event.type !== 'node.done' && event.type !== 'ceph.done') schedules = undefined;
+        return addRunToMetricsHistory(history, state);
+      });
     },
     onEnd: ({ kind }) => {
-      if (kind === 'blocked' || kind === 'busy') enqueueUpdate((history) => ({ ...history, refusedAtMs: clock.now() }));
+      if (kind !== 'blocked' && kind !== 'busy') return;
+      enqueueUpdate((history) => {
+        schedules = undefined;
+        return { ...history, refusedAtMs: clock.now() };
+      });
     },
     onUpcomingRun: () => undefined,
     // Nothing needs to be done here, because the exported metrics already show that the run is paused.
@@ -179,14 +201,21 @@ export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boole
   const { store } = runtime.ports;
   const { history: before, lastRun } = await readHistoryWithRecentRuns(store);
   const clusterState = await discoverCluster(runtime);
-  const history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(before, clusterState), runtime, clusterState);
+  const withSchedules = addSchedulesToMetricsHistory(before, runtime.config, runtime.ports.clock.now());
+  const history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(withSchedules, clusterState), runtime, clusterState);
   // While a run is active, only the process that executes the run may write the metrics history and the inventory.
   if (!isRunActive) await writeMetricsHistory(store, history);
   const { inventory: refreshed, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
   const inventory = isRunActive ? refreshed : await saveRefreshedInventory(runtime.ports, refreshed);
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
-  const metrics = buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) });
+  const metrics = {
+    ...buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) }),
+    ...omitUndefined({
+      schedules: await readSchedulesForMetrics(runtime, isRunActive),
+      areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),
+    }),
+  };
   return addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs);
 }
 
@@ -202,6 +231,13 @@ export async function refreshRunMetrics(
   const read = run === undefined ? undefined : await readRun(store, run);
   if (read?.readable === true) return { ...metrics, lastRun: buildRunMetrics(read.state, true) };
   return lastRun === undefined ? metrics : { ...metrics, lastRun: { ...lastRun, apt: [] } };
+}
+
+/** If the state of the timer cannot be read, the next runs are unknown and have no series. */
+async function readSchedulesForMetrics(runtime: Runtime, isServiceActive: boolean): Promise<readonly ScheduleStatus[] | undefined> {
+  if (!hasNamedSchedules(runtime.config)) return undefined;
+  const timer = await tryQuery({ shell: runtime.ports.shell, host: { name: 'this node', own: true } }, isProxrollTimerActiveQuery);
+  return readScheduleStatuses(runtime, { isTimerOn: timer.known && timer.value, isServiceActive });
 }
 
 /** Returns `undefined` if the state of the timer cannot be read. */

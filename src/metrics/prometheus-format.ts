@@ -16,10 +16,11 @@ import {
   type UpdateMetrics,
 } from '../model/metrics.ts';
 import { runOutcomes } from '../model/run/outcome.ts';
+import type { ScheduleStatus } from '../model/run/schedule-status.ts';
 
 /** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
 export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {
-  const { version, web, cluster, lastRun, nodes, machines = [], updates = [] } = metrics;
+  const { version, web, cluster, lastRun, nodes, machines = [], updates = [], schedules = [] } = metrics;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster });
   type Labels = Readonly<Record<string, string>>;
@@ -86,6 +87,45 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     'temporary_change_oldest_timestamp_seconds',
     'When proxroll made the oldest temporary change that it has not undone yet.',
     toSeconds(oldestChangeMs),
+  );
+
+  const perSchedule = (name: string, help: string, getValue: (schedule: ScheduleStatus) => number | undefined): void =>
+    gauge(
+      `schedule_${name}`,
+      help,
+      schedules.map((schedule) => [getValue(schedule), { schedule: schedule.name }]),
+    );
+  perSchedule('next_run_timestamp_seconds', 'When the timer next starts the schedule.', ({ nextRunAtMs }) => toSeconds(nextRunAtMs));
+  gauge(
+    'schedule_last_run_outcome',
+    "The outcome of the schedule's last run, as a label.",
+    schedules.flatMap(({ name, lastRun }) => (lastRun === undefined ? [] : [[1, { schedule: name, outcome: lastRun.outcome }] as const])),
+  );
+  perSchedule(
+    'last_success_timestamp_seconds',
+    'When a run of the schedule last finished with no failed or unhealthy machine.',
+    ({ lastSuccessAtMs }) => toSeconds(lastSuccessAtMs),
+  );
+  perSchedule(
+    'stale_timestamp_seconds',
+    'When the schedule becomes stale: a day after the first start that follows its last success.',
+    ({ staleAtMs }) => toSeconds(staleAtMs),
+  );
+  perSchedule(
+    'approved',
+    'Whether a plan is approved. There is no series for a schedule that needs no approval.',
+    ({ requiresApproval, approval }) => (requiresApproval ? toFlag(approval !== undefined) : undefined),
+  );
+  perSchedule('start_refused', "Whether the timer's last attempt to start the schedule was refused.", ({ notStarted }) =>
+    toFlag(notStarted !== undefined && notStarted.state !== 'waiting'),
+  );
+  perSchedule('held_up', 'Whether a paused run or a drained node keeps the schedule from starting.', ({ heldUpBy }) =>
+    toFlag(heldUpBy !== undefined),
+  );
+  single(
+    'nodes_scheduled',
+    'Whether each node is upgraded by a schedule. There is no series without named schedules.',
+    toFlag(metrics.areNodesScheduled),
   );
 
   const apt = (name: string, help: string, getValue: (item: AptProgressMetrics) => number | undefined): void =>

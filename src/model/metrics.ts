@@ -3,6 +3,7 @@ import type { AssessedRow } from './inventory/status.ts';
 import type { StepProgress } from './run/progress.ts';
 import type { TemporaryChange } from './run/temporary-change.ts';
 import type { NamedMachineOutcome, RunOutcome } from './run/outcome.ts';
+import type { ScheduleStatus } from './run/schedule-status.ts';
 
 /**
  * `incomplete` means that the run finished but a machine failed. `failed` means that the run is unfinished and no process is executing it.
@@ -27,6 +28,10 @@ export interface ClusterMetrics {
   readonly lastRun?: RunMetrics;
   /** A node that this node has drained, if only the cluster lock still says so. */
   readonly lostDrain?: { readonly node: string; readonly sinceMs: number };
+  /** This is missing, like `areNodesScheduled`, unless the configuration has named schedules. */
+  readonly schedules?: readonly ScheduleStatus[];
+  /** True if each node is upgraded by at least one schedule. */
+  readonly areNodesScheduled?: boolean;
   readonly nodes: readonly NodeMetrics[];
   readonly machines?: readonly MachineMetrics[];
   /** The update metrics of every machine that is selected for patching, including the nodes. */

@@ -1,6 +1,7 @@
 /** Builds the name-value lines and the links that notifications contain. */
 import { isDeepStrictEqual } from 'node:util';
-import { getWebUiUrl } from '../model/network/address.ts';
+import { getPlanPagePath, getWebUiUrl } from '../model/network/address.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import { pluralize } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import type { NotificationMessage, NotificationFact, NotificationLink } from '../model/notifications/message.ts';
@@ -32,9 +33,16 @@ export function buildFullAndBriefNotificationFacts(
 export function getNotificationRunFields(
   state: RunState,
   atMs: number,
-): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs' | 'hadEmptyPlan'> {
+): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'schedule' | 'atMs' | 'hadEmptyPlan'> {
   const hadEmptyPlan = state.plan !== undefined && isEmptyPlan(state.plan);
-  return { cluster: state.cluster, host: state.node, run: state.run, atMs, ...(hadEmptyPlan ? { hadEmptyPlan } : {}) };
+  return {
+    cluster: state.cluster,
+    host: state.node,
+    run: state.run,
+    ...omitUndefined({ schedule: state.schedule?.name }),
+    atMs,
+    ...(hadEmptyPlan ? { hadEmptyPlan } : {}),
+  };
 }
 
 /** Lists the result of each machine, one per line. */
@@ -121,7 +129,7 @@ export function addNotificationLinks(message: NotificationMessage, web: string |
   const { code, run, host } = message;
   const page = web === undefined || !hasPage ? undefined : buildPageLink(message, getWebUiUrl(web));
   const withReport = hasReport(message)
-    ? addFact(message, { name: 'report', value: page?.url ?? `on ${host}: proxroll report ${run ?? ''}` })
+    ? addNotificationFact(message, { name: 'report', value: page?.url ?? `on ${host}: proxroll report ${run ?? ''}` })
     : message;
   if (web === undefined) return withReport;
   const links = [
@@ -139,9 +147,10 @@ function hasReport({ kind, run }: NotificationMessage): boolean {
 
 function buildPageLink(message: NotificationMessage, pageUrl: string): NotificationLink {
   if (hasReport(message)) return { label: 'See the report', url: `${pageUrl}/runs/${message.run ?? ''}` };
-  return message.kind === 'planned' ? { label: 'See the plan', url: `${pageUrl}/plan` } : { label: 'See the run', url: `${pageUrl}/` };
+  if (message.kind !== 'planned') return { label: 'See the run', url: `${pageUrl}/` };
+  return { label: 'See the plan', url: `${pageUrl}${getPlanPagePath(message.schedule)}` };
 }
 
-function addFact({ brief, ...message }: NotificationMessage, fact: NotificationFact): NotificationMessage {
+export function addNotificationFact({ brief, ...message }: NotificationMessage, fact: NotificationFact): NotificationMessage {
   return { ...message, facts: [...message.facts, fact], ...(brief === undefined ? {} : { brief: [...brief, fact] }) };
 }

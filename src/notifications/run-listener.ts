@@ -20,8 +20,8 @@ export interface RunListener {
   onEnd(outcome: RunExecutionResult): void;
   /** Reports that the timer will soon start this run. */
   onUpcomingRun(run: UpcomingRun, clusterState: ClusterState): void;
-  /** Reports that the given run is still paused and needs an administrator. */
-  onOperatorNeeded(state: RunState, occasion: ReminderOccasion): void;
+  /** Reports that the given run is still paused, and which schedules are due and wait for it. */
+  onOperatorNeeded(state: RunState, occasion: ReminderOccasion, heldUp?: readonly string[]): void;
   /** Reports that a node is still drained, although the journal of its drain is lost, or that such a node has been released. */
   onLostDrain(drain: LostDrain, status: 'drained' | 'released'): void;
   /** Reports that a refresh has found a new way in which a patched node got worse. */

@@ -16,6 +16,14 @@ import { findUpcomingReboot, type RunState } from '../engine/journal/run-state.t
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import {
+  describeHoldingRun,
+  formatScheduleNames,
+  getHoldUpAdvice,
+  isScheduleHeldUp,
+  type HoldingRun,
+} from '../model/run/schedule-status.ts';
+import {
+  addNotificationFact,
   getNotificationRunFields,
   listGuestsDownNotificationFacts,
   toNotificationFacts,
@@ -175,7 +183,7 @@ function getPauseAlarm(code: PauseCode): Alarm {
  * @param cause - The findings that block the run, or a description of the run that holds the cluster lock.
  */
 export function buildRunBlockedNotification(
-  origin: { readonly cluster: string; readonly host: string },
+  origin: Pick<NotificationMessage, 'cluster' | 'host' | 'schedule'>,
   atMs: number,
   cause: readonly Finding[] | string,
 ): NotificationMessage {
@@ -194,7 +202,7 @@ export function buildRunBlockedNotification(
     ...base,
     severity: 'error',
     outcome: `not started: ${blockers[0]?.headline ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
-    text: 'Nothing was changed. To see all problems, run: proxroll check',
+    text: `Nothing was changed. To see all problems, run: ${origin.schedule === undefined ? 'proxroll check' : `proxroll check --schedule ${origin.schedule}`}`,
     code: blockers[0]?.check ?? '3',
     facts: toNotificationFacts(
       ...blockers
@@ -207,11 +215,41 @@ export function buildRunBlockedNotification(
   };
 }
 
+/** Adds to the notification about a pause which schedules cannot start until that run has ended. */
+export function addHeldUpSchedules(
+  message: NotificationMessage,
+  run: HoldingRun | undefined,
+  schedules: readonly string[],
+): NotificationMessage {
+  const names = run === undefined ? [] : schedules.filter((name) => isScheduleHeldUp(name, run));
+  if (run === undefined || names.length === 0) return message;
+  return addNotificationFact(message, { name: 'holds up', value: `${formatScheduleNames(names)}; ${getHoldUpAdvice(run)}` });
+}
+
+/** Builds the notification that schedules are due, but the previous run is waiting for its next maintenance window. */
+export function buildHeldUpByWindowNotification(
+  state: RunState,
+  run: HoldingRun,
+  schedules: readonly string[],
+  atMs: number,
+): NotificationMessage {
+  return {
+    ...getNotificationRunFields(state, atMs),
+    kind: 'blocked',
+    severity: 'warning',
+    outcome: `${formatScheduleNames(schedules)} not started: the last run waits for its window`,
+    text: `Only one run can exist, so no other starts during ${describeHoldingRun(run)}.`,
+    code: 'window.closed',
+    facts: toNotificationFacts(['next', getHoldUpAdvice(run)]),
+  };
+}
+
 /** Builds the notification that the timer started no run because the previous one is still paused, or that a node is still drained. */
 export function buildStillPausedNotification(
   state: RunState,
   atMs: number,
   occasion: ReminderOccasion = 'timer-start',
+  heldUp: readonly string[] = [],
 ): NotificationMessage {
   const drain = getDrainStatus(state);
   if (drain !== undefined) return buildDrainReminderNotification(state, drain, occasion, atMs);
@@ -220,7 +258,7 @@ export function buildStillPausedNotification(
     ...getNotificationRunFields(state, atMs),
     kind: 'blocked',
     severity: 'error',
-    outcome: 'not started: the last run is paused',
+    outcome: `${heldUp.length === 0 ? '' : `${formatScheduleNames(heldUp)} `}not started: the last run is paused`,
     text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${headline}.`,
     code: state.paused?.code ?? '4',
     facts: toNotificationFacts(

@@ -1,6 +1,7 @@
 /** Builds the notification that is sent a day before the timer starts a run. It summarizes the plan and says how to approve or skip it. */
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
@@ -42,7 +43,7 @@ export function buildUpcomingRunNotification(
   { startsMs, plan, findings, approval, earlier }: UpcomingRun,
 ): NotificationMessage {
   const { nodePlans, machines = [] } = plan;
-  const base = { ...origin, atMs, kind: 'planned' as const };
+  const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const };
   const when = formatWeekdayTime(startsMs);
   const what = `${when}: ${formatMachineCounts([...nodePlans, ...machines])}`;
   const blocker = findings.find(isBlockingFinding);
@@ -68,7 +69,7 @@ export function buildUpcomingRunNotification(
       outcome: `new approval needed before ${when}: none of the pending updates is approved`,
       text: '',
       code: 'approval',
-      facts: toNotificationFacts(...listApprovalFacts(plan, formatTruncatedList), approveCurrentPlan),
+      facts: toNotificationFacts(...listApprovalFacts(plan, formatTruncatedList), describeApprovalOfCurrentPlan(plan)),
     };
   if (isEmptyPlan(plan))
     return {
@@ -83,7 +84,11 @@ export function buildUpcomingRunNotification(
     const advice = [
       blocker.evidence,
       blocker.advice,
-      ...(isOnlyBlocker ? [] : ['to see the other problems that block the run, use: proxroll check']),
+      ...(isOnlyBlocker
+        ? []
+        : [
+            `to see the other problems that block the run, use: proxroll check${plan.schedule === undefined ? '' : ` --schedule ${plan.schedule.name}`}`,
+          ]),
     ]
       .filter((part) => part !== '')
       .join('; ');
@@ -118,12 +123,14 @@ export function buildUpcomingRunNotification(
     code: 'approval',
     ...buildFacts(
       [order],
-      [isLimitedByApproval(plan) ? approveCurrentPlan : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
+      [isLimitedByApproval(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
     ),
   };
 }
 
-const approveCurrentPlan: NameValuePair = ['to approve the current plan', 'proxroll approve'];
+function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
+  return ['to approve the current plan', `proxroll approve${schedule === undefined ? '' : ` --schedule ${schedule.name}`}`];
+}
 
 /** Names the machines on which the run leaves updates out, because it keeps to the approved versions. */
 function listApprovalFacts(plan: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { lastStartSchema } from '../engine/lifecycle/last-start.ts';
 import { maxRunReasonLength } from '../model/run/audit.ts';
 import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
+import { approvalFactsSchema, scheduleFactsSchema, scheduleNameSchema } from './schedule-facts.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -18,6 +19,9 @@ const ignoreWindows = z.literal('yes').optional();
 /** The reason that the user gives for a start or an approval. An empty field means none. */
 const reason = z.string().max(maxRunReasonLength).optional();
 
+/** The named schedule whose plan the page shows. */
+const schedule = scheduleNameSchema.optional();
+
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */
   z.strictObject({ wish: z.literal('resources') }),
@@ -27,9 +31,9 @@ const actionSchema = z.discriminatedUnion('wish', [
    * Asks whether scheduled runs need an approved plan. Unlike the answer to `facts`, this answer names no machine, so every user may see
    * it.
    */
-  z.strictObject({ wish: z.literal('approval-needed') }),
+  z.strictObject({ wish: z.literal('approval-needed'), schedule }),
   /** Checks every machine for updates and makes a new plan. */
-  z.strictObject({ wish: z.literal('look') }),
+  z.strictObject({ wish: z.literal('look'), schedule }),
   /** Plans a run for one machine. The answer has the digest with which `start` starts it. */
   z.strictObject({
     wish: z.literal('plan-machine'),
@@ -41,10 +45,10 @@ const actionSchema = z.discriminatedUnion('wish', [
   z.strictObject({ wish: z.literal('hold') }),
   z.strictObject({ wish: z.literal('unhold') }),
   z.strictObject({ wish: z.literal('start'), plan, ignoreWindows, reason }),
-  z.strictObject({ wish: z.literal('approve'), plan, reason }),
+  z.strictObject({ wish: z.literal('approve'), plan, reason, schedule }),
   /** Simulates a run in which the given node does not come back from its reboot. */
   z.strictObject({ wish: z.literal('what-if'), node: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/) }),
-  z.strictObject({ wish: z.literal('withdraw') }),
+  z.strictObject({ wish: z.literal('withdraw'), schedule }),
 ]);
 
 export type WebUiAction = Readonly<z.infer<typeof actionSchema>>;
@@ -75,10 +79,9 @@ const factsSchema = z.strictObject({
   requiresApproval: z.boolean().optional(),
   /** The last attempt to start a run, if it was refused or is still waiting. */
   lastStart: lastStartSchema.optional(),
-  /** The digest of the plan that is approved for scheduled runs, who approved it, when and why. */
-  approved: z
-    .strictObject({ digest: z.string(), by: z.string().optional(), atMs: z.number().optional(), reason: z.string().optional() })
-    .optional(),
+  approved: approvalFactsSchema.optional(),
+  /** This is present if there are named schedules. It then replaces `requiresApproval` and `approved`. */
+  schedules: z.array(scheduleFactsSchema).optional(),
   nextRunAtMs: z.number().optional(),
   /**
    * When the next maintenance window opens. The field is present only outside the windows, where a run can be started only with

@@ -41,6 +41,8 @@ export interface WebUiStoredData {
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
   readonly planned?: DisplayedPlan;
+  /** If this is set, `planned` is the plan of this named schedule. */
+  readonly schedule?: string;
   readonly inventory: QueryResult<Inventory>;
   readonly fingerprint: StateFingerprint;
   /** Caches values that are expensive to render. The cache is replaced whenever the stored data changes. */
@@ -80,6 +82,20 @@ export async function readWebUiStoredData(store: StateStore, previous?: WebUiSto
     fingerprint,
     cache: createRenderCache(),
   });
+}
+
+/** Replaces the latest plan with that of a named schedule. The runs of other schedules do not outdate it. */
+export async function selectSchedulePlan(store: StateStore, stored: WebUiStoredData, schedule: string): Promise<WebUiStoredData> {
+  const { planned: _fullPlan, ...rest } = stored;
+  const saved = await readNewestFullPlan(store, Infinity, schedule);
+  const runs = listDisplayedRuns(stored).filter((state) => (state.schedule?.name ?? schedule) === schedule);
+  const isCurrent = saved !== undefined && runs.every((state) => saved.counter >= getRunCounter(state));
+  return {
+    ...rest,
+    ...(isCurrent ? { planned: { ...saved, digest: computePlanDigest(saved.plan) } } : {}),
+    schedule,
+    cache: createRenderCache(),
+  };
 }
 
 export function isPlanNewerThanRun({ counter }: SavedPlan, run: DisplayedRun | undefined): boolean {

@@ -26,7 +26,7 @@ export interface RootHelperClient {
    * Asks whether scheduled runs may need an approved plan. Returns false if the systemd timer is off or starts runs without an approval,
    * and true otherwise, including when the root helper gives no answer.
    */
-  mayNeedApproval(ticket: string, from: string): Promise<boolean>;
+  mayNeedApproval(ticket: string, from: string, schedule?: string): Promise<boolean>;
   /** Makes the next call of `getFacts` refresh the data. */
   expireFacts(): void;
   /** The cached data, however old it is. */
@@ -104,8 +104,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       return rehearsal;
     },
     expireFacts,
-    mayNeedApproval: async (ticket, from) => {
-      const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed' } });
+    mayNeedApproval: async (ticket, from, schedule) => {
+      const result = await sendAction({ ticket, from, wish: { wish: 'approval-needed', ...omitUndefined({ schedule }) } });
       return !('isApprovalNeeded' in result) || result.isApprovalNeeded;
     },
     getFacts: (ticket, from, maxAgeMs = factsTtlMs) => {

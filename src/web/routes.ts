@@ -2,6 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { groupUpdatesByPackage } from '../model/inventory/by-package.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
+import { defaultScheduleName } from '../model/run/run-schedule.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { HttpClient } from '../ports/http.ts';
 import type { StateStore } from '../ports/store.ts';
@@ -33,12 +34,14 @@ import {
   listDisplayedRuns,
   readStateFingerprint,
   readWebUiStoredData,
+  selectSchedulePlan,
   type OfferedPlan,
   type StateFingerprint,
   type WebUiStoredData,
   type WebUiViewData,
 } from './page-data.ts';
 import { createRootHelperClient } from './root-helper-client.ts';
+import { scheduleNameSchema, selectTimerFacts } from './schedule-facts.ts';
 import { parseTableSelection } from './table-selection.ts';
 import type { WebUiUser } from './views/buttons.ts';
 import { renderHomePageContent, type HomePageSections } from './views/home-sections.ts';
@@ -133,7 +136,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (getClusterVisibility(account.permissions) === 'none')
       return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, account.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, account);
-    const { data, inventory, viewer, views } = await openView(account, ticket, request.from);
+    const { data, inventory, viewer, views } = await openView(account, ticket, request.from, findRequestedSchedule(request));
     if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
     if (method !== 'GET') return buildPage(405, 'Not found', viewer, notFound);
     if (path === '/') {
@@ -173,8 +176,10 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     account: WebAccount,
     ticket: string,
     from: string,
+    schedule?: string,
   ): Promise<{ data: WebUiViewData; inventory: DisplayedInventory; viewer: WebUiUser; views: Views }> {
-    const shared = await getViewData();
+    const common = await getViewData();
+    const shared = schedule === undefined ? common : { ...common, stored: await selectSchedulePlan(store, common.stored, schedule) };
     const { stored, nowMs } = shared;
     const { request, rehearsal } = root;
     const areRunsSuspended = findUnfinishedDisplayedRun(stored)?.state.manualNode !== undefined;
@@ -195,7 +200,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
           home: renderRestrictedHomeSections,
           plan: async (data) => {
             const mayApprove = stored.planned !== undefined && viewer.findMissing('approve').length === 0;
-            return renderRestrictedPlanView(data, viewer, mayApprove && (await root.mayNeedApproval(ticket, from)));
+            return renderRestrictedPlanView(data, viewer, mayApprove && (await root.mayNeedApproval(ticket, from, schedule)));
           },
           packages: () => restrictedPackagesView,
           headline: describeRunPhase,
@@ -277,14 +282,12 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 
   /** Renders the latest plan and compares it with the approved plan or, if none is approved, with the previous plan. */
   async function renderLatestPlan(data: WebUiViewData, viewer: WebUiUser): Promise<SafeHtml> {
-    const {
-      stored: { planned, run },
-      rootFacts: { approved } = {},
-    } = data;
+    const { planned, run, schedule } = data.stored;
+    const { approved } = selectTimerFacts(data.rootFacts, schedule);
     const isSame = approved !== undefined && approved.digest === planned?.digest;
     if (planned === undefined || isSame) return renderPlanView(data, viewer);
     if (approved !== undefined) return renderPlanView(data, viewer, await findPlanByDigest(store, approved.digest));
-    const previous = await readNewestFullPlan(store, planned.counter);
+    const previous = await readNewestFullPlan(store, planned.counter, schedule);
     const isSinceLastRun = previous !== undefined && isPlanNewerThanRun(previous, run);
     return renderPlanView(data, viewer, isSinceLastRun ? previous.plan : undefined);
   }
@@ -408,6 +411,13 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 function getShownScope(action: WebUiAction['wish'], { planned, run }: WebUiStoredData): PermissionScope {
   if (action === 'start' || action === 'approve') return getPlanPermissionScope(planned?.plan);
   return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunPermissionScope(run?.state) : 'cluster';
+}
+
+/** Returns the named schedule that the plan page, or one of its forms, is about. */
+function findRequestedSchedule({ path, query, body }: WebUiRequest): string | undefined {
+  const fields = new URLSearchParams(path === '/plan' ? query : path === '/wish' ? body : '');
+  const name = scheduleNameSchema.safeParse(fields.get('schedule')).data;
+  return name === defaultScheduleName ? undefined : name;
 }
 
 function renderPackages(

@@ -45,6 +45,7 @@ import { createFakePageLogin } from './page-login.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { createAlarmLog } from '../../src/cli/actions/alarm-log.ts';
+import { listScheduleNames } from '../../src/engine/schedules/holding-run.ts';
 import { runValidatedCli } from './json-validation.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';
@@ -348,7 +349,7 @@ export class SimulatedProgram {
         listener: combineRunListeners([
           { ...combineRunListeners([]), onEvent: ({ event }) => this.onRunEvent(event) },
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
-          createNotificationListener(notifies, clock, host, site.config.web_address, false, alarms),
+          createNotificationListener(notifies, clock, host, site.config.web_address, false, alarms, listScheduleNames(config)),
         ]),
         hasTextfileFolder: true,
         writeTextfile: (text) => write(text).then(() => 'proxroll.prom'),

@@ -137,6 +137,57 @@ testTask('Patch all containers, with snapshots', {
   },
 });
 
+/** Follows the nightly task up to the timer, and returns a function that lets the next night pass. */
+async function setUpNightlyRun(reader: TaskReader): Promise<() => Promise<{ readonly exit: number; readonly sent: readonly string[] }>> {
+  await reader.follow(1);
+  const [plan = ''] = await reader.follow(2);
+  assert.match(plan, /\(dns\).*\(intranet\)/);
+  const program = await reader.open();
+  program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  program.nextStartMs = reader.isTimerOn ? Date.parse('2027-01-01') : undefined;
+  return async () => {
+    const sent: string[] = [];
+    program.onTold = (_receiver, { outcome }) => void sent.push(outcome);
+    await program.clock.pass(86_400_000 - ((program.clock.now() - 3 * 3_600_000) % 86_400_000));
+    program.startedByTimer = true;
+    const exit = await program.runs();
+    program.startedByTimer = false;
+    return { exit, sent };
+  };
+}
+
+testTask('Patch containers nightly, and nodes by hand', {
+  site: 'two-nodes',
+  async asWritten(start) {
+    const reader = start({ due: ['pve2'] });
+    const passNight = await setUpNightlyRun(reader);
+    const { world } = reader;
+    assert.deepEqual(await passNight(), { exit: 0, sent: ['2 guests patched (only type:ct)'] });
+    assert.deepEqual([countPendingIn(world, 110, 111), world.node('pve2').runningKernel], [[0, 0], oldKernel]);
+    assert.deepEqual(await passNight(), { exit: 0, sent: [] });
+    const [, status = ''] = await reader.follow(3);
+    assert.equal(world.node('pve2').runningKernel, newKernel);
+    assert.match(status, /Schedule nightly .* next run: Wed 2026-03-04 03:00 last run: 2026-03-03 03:0\d, nothing to do/);
+  },
+  failures: {
+    async 'when the run of the nodes pauses'(start) {
+      const reader = start({ due: ['pve2'] });
+      const passNight = await setUpNightlyRun(reader);
+      const { world } = reader;
+      world.node('pve2').nextBoot = { kernelError: 'ata3.00: failed command: READ FPDMA QUEUED' };
+      const [, status = ''] = await reader.follow(3, [4, 4]);
+      assert.match(status, /held up: no run starts during the paused run \S+ next: to continue it: proxroll resume/);
+      assert.deepEqual(await passNight(), { exit: 4, sent: ['schedule nightly not started: the last run is paused'] });
+      assert.deepEqual(countPendingIn(world, 111), [1]);
+      world.node('pve2').kernelErrors = [];
+      await reader.type('proxroll resume');
+      assert.doesNotMatch(await reader.type('proxroll status'), /held up/);
+      assert.equal((await passNight()).exit, 0);
+      assert.deepEqual(countPendingIn(world, 110, 111), [0, 0]);
+    },
+  },
+});
+
 testTask('Update Pi-hole and Docker Compose', {
   site: 'home-cluster',
   async asWritten(start) {

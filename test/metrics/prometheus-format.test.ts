@@ -101,6 +101,14 @@ const unplanned: readonly [which: string, config: object, isScheduled: boolean, 
   ['on a node that is on hold', {}, true, ['pve2']],
   ['on a node that is excluded', { excluded_nodes: ['pve1'] }, true, ['pve1', 'pve2']],
   ['where nodes are never rebooted', { reboot: 'never' }, true, ['pve1', 'pve2']],
+  [
+    'where only guests have a schedule',
+    { schedules: { nightly: { schedule: ['daily 03:00'], stages: ['guests'] } } },
+    true,
+    ['pve1', 'pve2'],
+  ],
+  ['where a schedule names the node', { schedules: { one: { schedule: ['sun 03:00'], targets: ['pve1', 'gone'] } } }, true, ['pve2']],
+  ['where a schedule never reboots', { schedules: { all: { schedule: ['sun 03:00'], reboot: 'never' } } }, true, ['pve1', 'pve2']],
   ['where no timer starts runs', {}, false, ['pve1', 'pve2']],
 ];
 for (const [which, config, isScheduled, left] of unplanned)
@@ -128,7 +136,7 @@ test('exports a required reboot of another machine that is skipped or has no tim
           version: '1',
           machines,
           isExecuting: false,
-          nextRun: { isScheduled, reboots: [], awaitNextReboot: [], restartsWithNodes: () => false },
+          nextRun: { mayRestart: () => isScheduled, reboots: [], awaitNextReboot: [], restartsWithNodes: () => false },
         }),
       )
     ).flatMap((line) => /^proxroll_reboot_unplanned\{.*machine="ct (\d+) .*\} 1$/.exec(line)?.[1] ?? []);

@@ -49,6 +49,18 @@ const figures: ClusterMetrics = {
     temporaryChanges: [{ kind: 'noout', takenAtMs: 1_763_781_000_000 }],
     apt: [{ stage: 'pve', machine: 'pve2', action: 'unpacking', name: 'libc6', count: 34, of: 112, sinceMs: 1_763_783_000_000 }],
   },
+  areNodesScheduled: false,
+  schedules: [
+    {
+      name: 'nightly',
+      times: ['daily 03:00'],
+      nextRunAtMs: 1_763_866_800_000,
+      lastRun: { run: '20251122-0300-3fa9', outcome: 'finished', atMs: 1_763_780_400_000 },
+      lastSuccessAtMs: 1_763_780_400_000,
+      staleAtMs: 4_000_000_000_000,
+      requiresApproval: true,
+    },
+  ],
   nodes: ['pve1', 'pve2', 'pve3'].map((node) => ({
     node,
     answers: true,

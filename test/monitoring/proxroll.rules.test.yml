@@ -314,3 +314,65 @@ tests:
               summary: pve2 of homelab runs a release that no longer gets security updates
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#end-of-support
               description: 'Upgrade it to a supported release. On the node where proxroll runs: proxroll updates'
+
+  - name: a nightly schedule of the guests does not hide that nobody has patched the nodes
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x2600' }
+      - { series: 'proxroll_last_success_timestamp_seconds{cluster="homelab"}', values: '0x2600' }
+      - { series: 'proxroll_nodes_scheduled{cluster="homelab"}', values: '0x2600' }
+      - { series: 'proxroll_schedule_stale_timestamp_seconds{cluster="homelab",schedule="nightly"}', values: '172800+300x2600' }
+    alert_rule_test:
+      - alertname: ProxrollStale
+        eval_time: 9d
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab }
+            exp_annotations:
+              summary: No patch run of homelab has succeeded for 9d 0h 0m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'A weekly run was missed, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll history, systemctl list-timers proxroll.timer'
+
+  - name: a schedule of the nodes becomes stale at its own time, while the nightly one keeps succeeding
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x4700' }
+      - { series: 'proxroll_last_success_timestamp_seconds{cluster="homelab"}', values: '0x4700' }
+      - { series: 'proxroll_nodes_scheduled{cluster="homelab"}', values: '1x4700' }
+      - { series: 'proxroll_schedule_stale_timestamp_seconds{cluster="homelab",schedule="nightly"}', values: '172800+300x4700' }
+      - { series: 'proxroll_schedule_stale_timestamp_seconds{cluster="homelab",schedule="nodes"}', values: '1296000x4700' }
+    alert_rule_test:
+      - { alertname: ProxrollStale, eval_time: 14d23h }
+      - alertname: ProxrollStale
+        eval_time: 16d
+        exp_alerts:
+          - exp_labels: { severity: warning, scope: schedule, cluster: homelab, schedule: nodes }
+            exp_annotations:
+              summary: The schedule nodes of homelab should have succeeded 1d 0h 0m 0s ago
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'Its run was missed, held up, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll status'
+
+  - name: a refused schedule is named, and a paused run names the schedules that it holds up
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x30' }
+      - { series: 'proxroll_run_paused{cluster="homelab"}', values: '0x12 1x17' }
+      - { series: 'proxroll_schedule_start_refused{cluster="homelab",schedule="nightly"}', values: '1x30' }
+      - { series: 'proxroll_schedule_held_up{cluster="homelab",schedule="nightly"}', values: '0x12 1x17' }
+    alert_rule_test:
+      - alertname: ProxrollScheduleRefused
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, schedule: nightly }
+            exp_annotations:
+              summary: The schedule nightly of homelab was not started
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
+              description: 'On the node where proxroll runs: proxroll status says why and what to do'
+      - { alertname: ProxrollScheduleRefused, eval_time: 2h }
+      - alertname: ProxrollPaused
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab }
+            exp_annotations:
+              summary: The patch run of homelab waits for you
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
+              description: 'It holds up the schedule nightly. On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'

@@ -208,10 +208,7 @@ test('shows the steps and blockers of a plan, and which plan is approved', () =>
       await get('/plan');
       skip(2000);
       const text = getPageText((await get('/plan')).body);
-      assert.match(
-        text,
-        /2 nodes, 4 packages, 2 reboots.* The approval is for a different plan. \d+ differences from the approved plan of/,
-      );
+      assert.match(text, /2 nodes, 4 packages, 2 reboots.* An earlier plan is approved\. .* \d+ differences from the approved plan of/);
       assert.match(text, /A run cannot start: 1 check failed One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guest downtime None/);
       assert.match(
         text,

@@ -6,6 +6,8 @@ import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { readNextTimerStart } from '../../clients/linux/timer-schedule.ts';
 import { proxrollServiceStateQuery, startProxrollService, disableWebUi } from '../../clients/linux/proxroll-units.ts';
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { hasNamedSchedules } from '../../config/schedules.ts';
+import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { readApproval, readApprovedPlan, readApprovedTargets, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
@@ -130,14 +132,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
       const isFullPlan =
-        !isTrial &&
-        nodes.length === 0 &&
-        !targets &&
-        !planned.plan.schedule &&
-        !globals.stages &&
-        !globals.rebootOnly &&
-        !globals.renew &&
-        !globals.accept;
+        !isTrial && nodes.length === 0 && !targets && !globals.stages && !globals.rebootOnly && !globals.renew && !globals.accept;
       await savePlanByDigest(store, planned.plan, isFullPlan && !isLimitedByApproval(planned.plan) ? planned.findings : undefined);
       return planned;
     },
@@ -161,10 +156,18 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }, schedule),
     getNextTimerStart: async () => {
       const startsMs = await readNextTimerStart(localShell);
-      return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasUpcomingRunAnnounced(store, startsMs) };
+      return startsMs === undefined ? undefined : { startsMs };
     },
-    announceRun: async (startsMs, upcoming) => {
-      await markUpcomingRunAnnounced(store, startsMs);
+    readSchedules: async () =>
+      hasNamedSchedules(runtime.config)
+        ? readScheduleStatuses(runtime, {
+            isTimerOn: (await readNextTimerStart(localShell)) !== undefined,
+            isServiceActive: await isServiceActive(),
+          })
+        : undefined,
+    wasRunAnnounced: (schedule, startsMs) => wasUpcomingRunAnnounced(store, startsMs, schedule),
+    announceRun: async (schedule, startsMs, upcoming) => {
+      await markUpcomingRunAnnounced(store, startsMs, schedule);
       if (upcoming !== undefined) listener.onUpcomingRun(upcoming.run, upcoming.cluster);
     },
     observe: () =>

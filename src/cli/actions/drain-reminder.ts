@@ -31,9 +31,10 @@ export async function remindOfPausedRun(
   listener: RunListener,
   state: RunState,
   occasion: ReminderOccasion,
+  heldUp?: readonly string[],
 ): Promise<void> {
   const drained = findDrainedNode(state);
-  if (drained === undefined || (await claimReminder(ports, drained.sinceMs, occasion))) listener.onOperatorNeeded(state, occasion);
+  if (drained === undefined || (await claimReminder(ports, drained.sinceMs, occasion))) listener.onOperatorNeeded(state, occasion, heldUp);
 }
 
 /** Returns whether a reminder is due, and if so records it as sent. */

@@ -6,6 +6,10 @@ import { sanitizeRunReason } from '../../model/run/audit.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../model/cluster/hold.ts';
 import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../web/page-actions.ts';
+import { toScheduleFacts } from '../../web/schedule-facts.ts';
+import { applyRunSchedule } from '../../config/schedules.ts';
+import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { summarizeRehearsalOutcome } from '../../report/rehearsal/rehearsal.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
@@ -43,9 +47,9 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'facts':
       return { facts: await readFactsForPage(session) };
     case 'approval-needed':
-      return { isApprovalNeeded: await isApprovalNeeded(session) };
+      return { isApprovalNeeded: await isApprovalNeeded(session, action.schedule) };
     case 'look':
-      return checkForUpdates(await session.connect());
+      return checkForUpdates(await session.connect(), action.schedule);
     case 'plan-machine':
       return planMachine(session, action.target);
     case 'pause':
@@ -65,7 +69,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return { said: summarizeRehearsalOutcome(report).join('\n') };
     }
     case 'withdraw':
-      await (await session.connectForRecords()).approve(undefined);
+      await (await session.connectForRecords()).approve(undefined, undefined, action.schedule);
       return { said: 'The approval was withdrawn' };
     case 'hold':
       await assertNoManualHold(session);
@@ -84,7 +88,8 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
   const actions = await session.connectForRecords();
   const atMs = session.environment.clock.now();
   const config = await session.config();
-  const windowOpensMs = getNextWindowOpeningMs(config, atMs);
+  // The window that matters is that of the unfinished run, if there is one.
+  const windowOpensMs = getNextWindowOpeningMs(applyRunSchedule(config, (await findBlockingRun(actions))?.state?.schedule), atMs);
   const [holds, others, approval, next, controlRequest, lastStart] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
@@ -100,6 +105,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     others: [...others],
     ...omitUndefined({
       approved: approval,
+      schedules: (await actions.readSchedules())?.map((status) => toScheduleFacts(status, atMs)),
       lastStart,
       nextRunAtMs: next?.startsMs,
       nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
@@ -108,22 +114,37 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
   };
 }
 
-async function isApprovalNeeded(session: CliSession): Promise<boolean> {
-  const { timer } = await session.config();
-  return timer === 'approved-plans' && (await (await session.connectForRecords()).getNextTimerStart()) !== undefined;
+async function isApprovalNeeded(session: CliSession, schedule: string | undefined): Promise<boolean> {
+  const { requiresApproval, nextRunAtMs } = await readScheduleTiming(session, schedule);
+  return requiresApproval && nextRunAtMs !== undefined;
+}
+
+async function readScheduleTiming(
+  session: CliSession,
+  schedule = defaultScheduleName,
+): Promise<Pick<ScheduleStatus, 'requiresApproval' | 'nextRunAtMs'>> {
+  const actions = await session.connectForRecords();
+  const statuses = await actions.readSchedules();
+  if (statuses !== undefined) return statuses.find(({ name }) => name === schedule) ?? { requiresApproval: false };
+  const nextRunAtMs = (await actions.getNextTimerStart())?.startsMs;
+  return { requiresApproval: (await session.config()).timer === 'approved-plans', ...omitUndefined({ nextRunAtMs }) };
 }
 
 /** Refreshes the inventory and then builds a plan. In this order, the plan is based on the package lists that a run would use. */
-async function checkForUpdates(actions: CliActions): Promise<WebUiActionResult> {
+async function checkForUpdates(actions: CliActions, schedule: string | undefined): Promise<WebUiActionResult> {
   await actions.refreshInventory();
-  await buildFreshPlan(actions);
+  await buildFreshPlan(actions, schedule);
   return { said: 'The check for updates is complete' };
 }
 
 /** Builds a new plan. The package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */
-async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
+async function buildFreshPlan(actions: CliActions, schedule?: string): Promise<PlanResult> {
   const blockingRun = await findBlockingRun(actions);
-  return actions.plan({ nodes: [], ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}) });
+  return actions.plan({
+    nodes: [],
+    ...(schedule === undefined ? {} : { schedule, trigger: { kind: 'timer' } }),
+    ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
+  });
 }
 
 /** A plan for one machine is saved without its findings, so a blocker is returned as a refusal. */
@@ -207,15 +228,15 @@ function toStartRefusal({ headline, evidence, advice }: Finding): CommandRefused
 
 async function approve(session: CliSession, { plan, reason }: Extract<WebUiAction, { wish: 'approve' }>): Promise<WebUiActionResult> {
   const actions = await session.connectForRecords();
-  await approveSavedPlan(actions, plan, await session.config(), sanitizeRunReason(reason));
-  const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
-  if (timer === 'any-plan')
+  const { schedule } = await approveSavedPlan(actions, plan, await session.config(), sanitizeRunReason(reason));
+  const { requiresApproval, nextRunAtMs } = await readScheduleTiming(session, schedule?.name);
+  if (!requiresApproval)
     return {
       said: 'The plan is approved, but scheduled runs start without approval anyway; to require approval, set timer: approved-plans in the configuration',
     };
-  if (next === undefined)
+  if (nextRunAtMs === undefined)
     return { said: 'The plan is approved, but the timer is off; turn it on with: systemctl enable --now proxroll.timer' };
-  return { said: `The plan is approved, and the timer will run it at ${formatDateTime(next.startsMs)}` };
+  return { said: `The plan is approved, and the timer will run it at ${formatDateTime(nextRunAtMs)}` };
 }
 
 /**

@@ -61,7 +61,7 @@ export async function executeRunInProcess(
     const explanation = canResume ? explainUnwritableDisk(error, 'proxroll resume') : undefined;
     throw explanation === undefined ? error : new RunStoppedByDiskError(explanation);
   });
-  if (outcome.kind === 'needs-operator') await remindOfPausedRun(runtime.ports, listener, outcome.state, 'timer-start');
+  if (outcome.kind === 'needs-operator') await remindOfPausedRun(runtime.ports, listener, outcome.state, 'timer-start', outcome.heldUp);
   else listener.onEnd(outcome);
   // The saved command-line options of the run (the run request) are kept if the run is, or may be, unfinished.
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator', 'not-due'].includes(outcome.kind);

@@ -6,7 +6,12 @@ import { getClusterName, type ClusterState } from '../../model/cluster/cluster-s
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
 import { buildWorseningNotification } from '../../notifications/worsening-message.ts';
+import { describeRunIfHolding } from '../../engine/schedules/holding-run.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isScheduleHeldUp } from '../../model/run/schedule-status.ts';
 import {
+  addHeldUpSchedules,
+  buildHeldUpByWindowNotification,
   buildRunBlockedNotification,
   buildRunFailedNotification,
   buildJournalEventNotification,
@@ -37,6 +42,7 @@ const pauseMessageDelayMs = 60_000;
  * @param webAddress The `web_address` setting.
  * @param hasPage True if the web UI is enabled.
  * @param alarms Decides, together with the journal, who else is notified of a run's end.
+ * @param schedules The names of all schedules, if the configuration has named ones.
  */
 export function createNotificationListener(
   { notify: send, ...notifier }: Notifier,
@@ -45,9 +51,10 @@ export function createNotificationListener(
   webAddress: string,
   hasPage: boolean,
   alarms: AlarmLog,
+  schedules: readonly string[] = [],
 ): RunListener {
   let baseUrl = webAddress === 'auto' ? undefined : webAddress;
-  let origin: { readonly cluster: string; readonly host: string; readonly run?: string } = { cluster: '', host };
+  let origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'schedule'> = { cluster: '', host };
   let pause: { readonly entry: JournalEntry; state: RunState; readonly sent: AbortController } | undefined;
   let latest: RunState | undefined;
   let begunHere: string | undefined;
@@ -57,7 +64,8 @@ export function createNotificationListener(
   const notifyPause = () => {
     if (pause === undefined || pause.sent.signal.aborted) return;
     pause.sent.abort();
-    notify(withOutcomes(buildJournalEventNotification(pause.entry, pause.state), pause.state));
+    const message = buildJournalEventNotification(pause.entry, pause.state);
+    notify(withOutcomes(message && addHeldUpSchedules(message, describeRunIfHolding(pause.state), schedules), pause.state));
   };
   /** Sends the message that a run has ended, also to everybody who was alarmed about that run. */
   const notifyEnd = (message: NotificationMessage | undefined, state: RunState): void => {
@@ -96,7 +104,7 @@ export function createNotificationListener(
   return {
     onClusterState,
     onEvent: (entry, state) => {
-      origin = { cluster: state.cluster, host: state.node, run: state.run };
+      origin = { cluster: state.cluster, host: state.node, run: state.run, ...omitUndefined({ schedule: state.schedule?.name }) };
       latest = state;
       if (entry.event.type === 'run.began') begunHere = state.run;
       if (isRunOver(state)) {
@@ -115,8 +123,9 @@ export function createNotificationListener(
     },
     onEnd: (outcome) => {
       notifyPause();
-      if (outcome.kind === 'blocked') notify(buildRunBlockedNotification(origin, clock.now(), outcome.findings));
-      if (outcome.kind === 'busy') notify(buildRunBlockedNotification(origin, clock.now(), outcome.holder));
+      const start = { ...origin, ...omitUndefined({ schedule: outcome.schedule }) };
+      if (outcome.kind === 'blocked') notify(buildRunBlockedNotification(start, clock.now(), outcome.findings));
+      if (outcome.kind === 'busy') notify(buildRunBlockedNotification(start, clock.now(), outcome.holder));
     },
     onUpcomingRun: (run, clusterState) => {
       onClusterState(clusterState);
@@ -125,8 +134,16 @@ export function createNotificationListener(
       const warnings = message.facts.map(({ name, value }) => ({ subject: name, text: value }));
       notifyIfDue(message, warnings, () => notify(message));
     },
-    onOperatorNeeded: (state, occasion) => {
-      const message = buildStillPausedNotification(state, clock.now(), occasion);
+    onOperatorNeeded: (state, occasion, heldUp = []) => {
+      const run = describeRunIfHolding(state);
+      if (run?.waitsFor === 'window') {
+        // Nobody has to act, and the wait may last for weeks, so this is not repeated every night.
+        const waiting = heldUp.filter((name) => isScheduleHeldUp(name, run));
+        const notice = buildHeldUpByWindowNotification(state, run, waiting, clock.now());
+        const warnings = waiting.map((name) => ({ subject: `${run.run}/${name}`, text: '' }));
+        return notifyIfDue(notice, warnings, () => notify(withOutcomes(notice, state)));
+      }
+      const message = buildStillPausedNotification(state, clock.now(), occasion, heldUp);
       notify(withOutcomes(message, state));
       recordAlarm(message, state);
     },
@@ -163,7 +180,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onEvent: (entry, state) => listeners.forEach((listener) => listener.onEvent(entry, state)),
     onEnd: (outcome) => listeners.forEach((listener) => listener.onEnd(outcome)),
     onUpcomingRun: (run, clusterState) => listeners.forEach((listener) => listener.onUpcomingRun(run, clusterState)),
-    onOperatorNeeded: (state, occasion) => listeners.forEach((listener) => listener.onOperatorNeeded(state, occasion)),
+    onOperatorNeeded: (...details) => listeners.forEach((listener) => listener.onOperatorNeeded(...details)),
     onLostDrain: (drain, status) => listeners.forEach((listener) => listener.onLostDrain(drain, status)),
     onNodeWorsened: (...details) => listeners.forEach((listener) => listener.onNodeWorsened(...details)),
     onError: (error, canResume) => listeners.forEach((listener) => listener.onError(error, canResume)),

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatHoldBlock } from '../../report/status/hold-status.ts';
 import { formatLastRunStartAttempt } from '../../report/status/last-start.ts';
+import { formatScheduleStatus } from '../../report/status/schedules.ts';
 import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
 import { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { formatInventorySummary } from '../../report/updates/overview.ts';
@@ -36,15 +37,20 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
-      const nextRun = await describeNextScheduledRun(session);
+      const nextRun = await describeNextScheduledRun(session, false);
+      const schedules = await actions.readSchedules();
       const inventory = await actions.readInventory();
       const updates = buildInventorySummaryJson(inventory, clock.now());
-      const optionalFields = omitUndefined({ lastStart, lostDrain, nextRunAtMs: nextRun?.startsMs });
+      const optionalFields = omitUndefined({ lastStart, lostDrain, nextRunAtMs: nextRun?.startsMs, schedules });
       const notes = [
-        ...(lastStart === undefined ? [] : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
+        // With named schedules, each of them says why the timer did not start it.
+        ...(lastStart === undefined || (schedules !== undefined && lastStart.trigger === 'timer')
+          ? []
+          : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map((hold) => formatHoldBlock(hold, session.textOptions())),
         // The inventory summary is omitted during a run, because it is out of date and the run's progress is more informative.
         ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions())]),
+        ...(schedules ?? []).map((schedule) => formatScheduleStatus(schedule, clock.now(), session.textOptions())),
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : markIfInterrupted({ ...newest, cancelling: undefined }, false);

@@ -3,9 +3,9 @@ import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { RunAudit } from '../../report/run-report/audit-lines.ts';
 import { flag, named, number, object, optional, text, type Fields } from './json-type.ts';
 
-const approvalRecord = named(
+export const approvalRecord = named(
   'ApprovalRecord',
-  'The approval that a run has used.',
+  'The approval of a plan.',
   object<ApprovalRecord>({
     digest: [text, 'The id of the approved plan.'],
     by: [optional(text), 'Who approved it.'],

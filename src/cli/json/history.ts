@@ -11,6 +11,7 @@ import { machineField, machineOutcomesField, runOutcome, runPhaseField } from '.
 import { packageChanges } from './packages.ts';
 import { plan, targetsField } from './plan.ts';
 import { finalCheck } from './report.ts';
+import { scheduleNameField } from './schedules.ts';
 import { remainingWorkField, turnResult } from './status.ts';
 import { temporaryChange, temporaryChanges } from './temporary-changes.ts';
 
@@ -28,6 +29,7 @@ export const runListOutput = list(
       phase: [optional(runPhaseField[0]), runPhaseField[1]],
       outcome: [optional(runOutcome), 'The result. Only `finished` means success.'],
       machines: [optional(machineOutcomesField[0]), machineOutcomesField[1]],
+      scheduleName: scheduleNameField,
       targets: targetsField,
       manualNode: [optional(text), 'The node that `proxroll drain` emptied.'],
       ...auditFields,

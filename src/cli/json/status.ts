@@ -9,6 +9,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { LostDrain } from '../../model/run/lost-drain.ts';
 import { runOutcomes } from '../../model/run/outcome.ts';
 import { aptProgressActions } from '../../model/run/progress.ts';
+import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
 import type { buildRunStatusJson } from '../../report/status/status.ts';
 import type { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { changedField, objectWithChanged } from './changed.ts';
@@ -25,6 +26,7 @@ import {
   runPhaseField,
 } from './machines.ts';
 import { plan, targetsField } from './plan.ts';
+import { scheduleNameField, scheduleStatus } from './schedules.ts';
 import { lostDrain, temporaryChanges } from './temporary-changes.ts';
 
 type RunStatus = ReturnType<typeof buildRunStatusJson>;
@@ -122,22 +124,24 @@ const drainStatus = object<DrainStatus>({
 type SharedKey = 'run' | 'cluster' | 'node' | 'version' | 'phase' | 'changed' | 'machines' | 'beganAtMs' | 'lastAtMs';
 
 /** The report has these fields too. */
-export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'targets' | 'manualNode' | 'drained' | 'warnings'>> = {
-  run: [text, "The run's id."],
-  cluster: [text, "The cluster's name."],
-  node: [text, 'The node that executes the run.'],
-  version: [text, 'The version of proxroll.'],
-  phase: runPhaseField,
-  changed: changedField,
-  machines: machineOutcomesField,
-  beganAtMs: [number, 'When the run began.'],
-  lastAtMs: [number, 'When its last event happened.'],
-  paused: [optional(pause), 'Why the run is paused.'],
-  targets: targetsField,
-  manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
-  drained: [optional(drainStatus), 'It is present while the run waits for `proxroll undrain`.'],
-  warnings: [warnings, 'The warnings of the run.'],
-};
+export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'scheduleName' | 'targets' | 'manualNode' | 'drained' | 'warnings'>> =
+  {
+    run: [text, "The run's id."],
+    cluster: [text, "The cluster's name."],
+    node: [text, 'The node that executes the run.'],
+    version: [text, 'The version of proxroll.'],
+    phase: runPhaseField,
+    changed: changedField,
+    machines: machineOutcomesField,
+    beganAtMs: [number, 'When the run began.'],
+    lastAtMs: [number, 'When its last event happened.'],
+    paused: [optional(pause), 'Why the run is paused.'],
+    scheduleName: scheduleNameField,
+    targets: targetsField,
+    manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
+    drained: [optional(drainStatus), 'It is present while the run waits for `proxroll undrain`.'],
+    warnings: [warnings, 'The warnings of the run.'],
+  };
 
 const hold = object<HoldStatus>({
   node: [optional(text), 'The node. It is missing if the whole cluster is on hold.'],
@@ -154,6 +158,7 @@ interface ClusterStatus {
   readonly lastStart?: Omit<LastRunStartAttempt, 'state'> & { readonly state: LastRunStartAttempt['state'] | 'interrupted' };
   readonly lostDrain?: LostDrain;
   readonly nextRunAtMs?: number;
+  readonly schedules?: readonly ScheduleStatus[];
 }
 
 const lastStart = object<NonNullable<ClusterStatus['lastStart']>>({
@@ -169,6 +174,7 @@ const clusterStatusFields: Fields<ClusterStatus> = {
   lastStart: [optional(lastStart), 'The last attempt to start a run, if it started none (`status` only).'],
   lostDrain: [optional(lostDrain), 'A drained node whose journal is lost (`status` only).'],
   nextRunAtMs: [optional(number), 'When the timer starts the next run (`status` only).'],
+  schedules: [optional(list(scheduleStatus)), 'The state of each schedule, if there are named ones (`status` only).'],
 };
 
 type OutcomeWithRun = Extract<RunExecutionResult, { state: unknown }>['kind'];

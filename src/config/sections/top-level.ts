@@ -247,7 +247,12 @@ export const keysSchema = z.strictObject({
     .describe(
       "Private keys for ssh. If empty: root's own keys, which Proxmox VE uses as well (`/root/.ssh/id_rsa`, `/root/.ssh/id_ed25519`).",
     ),
-  keep_runs: integerKey(100, 1, unlimited, 'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first.'),
+  keep_runs: integerKey(
+    100,
+    1,
+    unlimited,
+    'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first. Each named schedule counts separately, and its last success is always kept. Scheduled runs with nothing to do do not count: the last 7 of each schedule are kept.',
+  ),
   keep_days: integerKey(
     730,
     1,

@@ -36,6 +36,8 @@ const historySchema = z.object({
   lastSuccessMs: z.number().optional(),
   lastSuccessRunCounter: runCounter,
   refusedAtMs: z.number().optional(),
+  /** When each schedule was first seen, so that one which never runs becomes stale too. */
+  schedulesSinceMs: z.record(z.string(), z.number()).optional(),
   failedRun: z.string().optional(),
   nodes: z.record(z.string(), nodeHistorySchema).default({}),
   machines: z.record(z.string(), machineHistorySchema).optional(),
@@ -106,11 +108,15 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
       ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}),
     };
   }
-  // A run with targets says nothing about the other machines.
-  const isSuccess = getRunOutcome(state) === 'finished' && state.targets === undefined;
+  const isSuccess = getRunOutcome(state) === 'finished' && countsForCluster(state);
   const isLatest = compareWithStored(state, state.lastAtMs, before.lastSuccessMs, before.lastSuccessRunCounter) > 0;
   const success = isSuccess && isLatest ? { lastSuccessMs: state.lastAtMs, lastSuccessRunCounter: counter } : {};
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
+}
+
+/** A run with targets says nothing about the other machines, and a schedule that upgrades no node must not hide that nobody does. */
+function countsForCluster({ targets, schedule }: RunState): boolean {
+  return targets === undefined && schedule?.stages?.includes('nodes') !== false && schedule?.upgrade !== 'none';
 }
 
 /** Returns a positive number if something that happened in this run came after a stored time, even if the clock was ahead back then. */

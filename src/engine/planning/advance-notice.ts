@@ -1,18 +1,19 @@
 /** Records which upcoming timer run has been announced, so that the notification is sent only once, even after a reboot. */
+import { defaultScheduleName, getScheduleFilePath } from '../../model/run/run-schedule.ts';
 import type { StateStore } from '../../ports/store.ts';
 
-const path = 'told-ahead';
+const file = 'told-ahead';
 const hourMs = 3_600_000;
 
 /** The plan is announced this long before the timer starts the run. */
 export const runAnnouncementLeadTimeMs = 24 * hourMs;
 
-export async function markUpcomingRunAnnounced(store: StateStore, startsMs: number): Promise<void> {
-  await store.write(path, `${startsMs}\n`);
+export async function markUpcomingRunAnnounced(store: StateStore, startsMs: number, schedule = defaultScheduleName): Promise<void> {
+  await store.write(getScheduleFilePath(schedule, file), `${startsMs}\n`);
 }
 
-export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: number): Promise<boolean> {
-  const text = await store.read(path);
+export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: number, schedule = defaultScheduleName): Promise<boolean> {
+  const text = await store.read(getScheduleFilePath(schedule, file));
   return text !== undefined && isSameScheduledRunTime(Number(text), startsMs);
 }
 

@@ -23,7 +23,7 @@ async function listPlans(store: StateStore): Promise<string[]> {
 /**
  * Saves a plan and deletes the oldest ones beyond the limit.
  *
- * @param findings - The check results. Pass them only if the plan covers all machines.
+ * @param findings - The check results. Pass them only if the plan covers all machines, or all those of its schedule.
  * @returns The digest of the plan.
  */
 export async function savePlanByDigest(store: StateStore, plan: Plan, findings?: readonly Finding[]): Promise<string> {
@@ -66,16 +66,16 @@ export interface SavedPlan {
 }
 
 /**
- * Returns the newest plan that covers all machines.
+ * Returns the newest plan that covers all machines, or all those of a named schedule.
  *
  * @param beforeCounter - Only plans with a lower counter are considered.
  */
-export async function readNewestFullPlan(store: StateStore, beforeCounter = Infinity): Promise<SavedPlan | undefined> {
+export async function readNewestFullPlan(store: StateStore, beforeCounter = Infinity, schedule?: string): Promise<SavedPlan | undefined> {
   for (const name of (await listPlans(store)).reverse()) {
     const counter = getPlanCounter(name);
     if (counter >= beforeCounter) continue;
     const { plan, findings } = (await readPlan(store, name)) ?? {};
-    if (plan !== undefined && findings !== undefined) return { plan, findings, counter };
+    if (plan !== undefined && findings !== undefined && plan.schedule?.name === schedule) return { plan, findings, counter };
   }
   return undefined;
 }

@@ -155,10 +155,11 @@ async function observeWithPlan(
   const scope = { run, only, refreshed: true as const, accepted: listRequestedAcceptances(trigger) };
   const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];
   const plan = await buildFullPlan(runtime, cluster, only);
-  // The web UI offers to start the newest full plan. A manual run's plan is not one, because it may use other options or another
+  // The web UI offers the newest full plan, and that of each schedule. A manual run's plan is not one, because it may use other options or another
   // configuration file. Nor is a plan that leaves out unapproved updates.
   const isFullPlan =
-    trigger.kind === 'timer' && only.length === 0 && (runtime.onlyStages ?? runtime.targets ?? runtime.config.runSchedule) === undefined;
+    trigger.kind === 'timer' &&
+    (plan.schedule !== undefined || (only.length === 0 && (runtime.onlyStages ?? runtime.targets) === undefined));
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isLimitedByApproval(plan) ? findings : undefined);
   return { run, cluster, findings, plan };
 }

@@ -75,3 +75,8 @@ export const webUiPort = 8016;
 export function getWebUiUrl(web: string): string {
   return `https://${new URL(web).hostname}:${webUiPort}`;
 }
+
+/** Returns the path of the web UI's page that shows the plan of a named schedule, or else the plan of all machines. */
+export function getPlanPagePath(schedule: string | undefined): string {
+  return schedule === undefined ? '/plan' : `/plan?schedule=${schedule}`;
+}

@@ -50,7 +50,7 @@ export interface NotificationMessage {
   readonly cluster: string;
   readonly host: string;
   readonly run?: string;
-  /** The name of the schedule that the message is about. */
+  /** The named schedule that the message is about. */
   readonly schedule?: string;
   readonly atMs: number;
   /** A short headline without a full stop, such as `run paused at pve2 drain`. */
@@ -79,13 +79,15 @@ export interface NotificationFact {
   readonly value: string;
 }
 
+type SubjectFields = Pick<NotificationMessage, 'cluster' | 'host' | 'outcome' | 'schedule'>;
+
 /** Formats a subject such as `3 nodes patched (homelab)`. The outcome comes first, because a phone shows only about 40 characters. */
-export function formatNotificationSubject({ cluster, host, outcome }: Pick<NotificationMessage, 'cluster' | 'host' | 'outcome'>): string {
-  return `${outcome} (${cluster === '' ? host : cluster})`;
+export function formatNotificationSubject({ cluster, host, outcome, schedule }: SubjectFields): string {
+  return `${outcome} (${cluster === '' ? host : cluster}${schedule === undefined ? '' : `, ${schedule}`})`;
 }
 
 /** The `[proxroll]` suffix lets mail filters recognise the message. */
-export function formatMailSubject(message: Pick<NotificationMessage, 'cluster' | 'host' | 'outcome'>): string {
+export function formatMailSubject(message: SubjectFields): string {
   return `${formatNotificationSubject(message)} [proxroll]`;
 }
 
@@ -146,6 +148,7 @@ const placeholderValues: Readonly<Record<string, (message: NotificationMessage) 
   cluster: ({ cluster }) => cluster,
   host: ({ host }) => host,
   run: ({ run }) => run ?? '',
+  schedule: ({ schedule }) => schedule ?? '',
   run_outcome: ({ runOutcome }) => runOutcome ?? '',
   time: ({ atMs }) => new Date(atMs).toISOString(),
 };

@@ -42,7 +42,7 @@ function formatRunLine(state: RunState): string {
       : state.manualNode === undefined
         ? [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].filter(Boolean).join(', ')
         : `manual maintenance of ${state.manualNode}`;
-  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state), facts, ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
+  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state), facts, ...(state.schedule === undefined ? [] : [`schedule ${state.schedule.name}`]), ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
 }
 
 export function buildRunHistoryJson(runs: readonly PastRun[]) {
@@ -55,7 +55,7 @@ export function buildRunHistoryJson(runs: readonly PastRun[]) {
       phase: state.phase,
       outcome: getRunOutcome(state),
       machines: listMachineOutcomes(state),
-      ...omitUndefined({ targets: state.targets, manualNode: state.manualNode }),
+      ...omitUndefined({ scheduleName: state.schedule?.name, targets: state.targets, manualNode: state.manualNode }),
       ...getRunAudit(state),
       changed: hasRunChangedAnything(state),
       beganAtMs: state.beganAtMs,

@@ -53,6 +53,7 @@ export interface RunReport extends RunAudit {
   readonly headline: string;
   readonly only: readonly string[];
   readonly targets?: RunTargets;
+  readonly scheduleName?: string;
   /** The settings that differed from their defaults. Early releases did not record them. */
   readonly settings?: readonly string[];
   readonly beganAtMs: number;
@@ -189,7 +190,12 @@ export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: re
     lastAtMs: state.lastAtMs,
     workedMs: getDurationExcludingPausesMs(state.beganAtMs, state.lastAtMs, state.pauses),
     ...omitUndefined({ paused: state.phase === 'paused' ? state.paused : undefined }),
-    ...omitUndefined({ targets: state.targets, manualNode: state.manualNode, drained: getDrainStatus(state) }),
+    ...omitUndefined({
+      scheduleName: state.schedule?.name,
+      targets: state.targets,
+      manualNode: state.manualNode,
+      drained: getDrainStatus(state),
+    }),
     down: listGuestsStoppedByRun(state),
     totals: {
       nodesDone: nodes.filter((node) => node.status === 'done').length,

@@ -304,14 +304,16 @@ export function formatRunMetadata({
   version,
   only,
   targets,
+  scheduleName,
   by,
   outcome,
 }: Pick<RunState, 'node' | 'beganAtMs' | 'lastAtMs' | 'phase' | 'version' | 'only' | 'targets' | 'by'> & {
   readonly outcome: RunOutcome;
+  readonly scheduleName?: string | undefined;
 }): string {
   const end =
     outcome === 'drained' ? 'last event' : { running: 'last event', paused: 'paused', finished: 'finished', abandoned: 'cancelled' }[phase];
-  const part = formatRunScope({ only, targets });
+  const part = `${scheduleName === undefined ? '' : `, schedule ${scheduleName}`}${formatRunScope({ only, targets })}`;
   return `began ${formatDateTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}, ${end} ${formatDateTime(lastAtMs)}, on ${node}, proxroll ${version}${part}`;
 }
 

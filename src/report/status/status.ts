@@ -57,7 +57,11 @@ export function formatRunStatus(
     ...wrapWithIndent('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) =>
       colourize(getRunStatusColour(state), line),
     ),
-    ...wrapWithIndent('  ', `${formatRunMetadata({ ...state, outcome: getRunOutcome(state) })}${resumeNote}`, width),
+    ...wrapWithIndent(
+      '  ',
+      `${formatRunMetadata({ ...state, scheduleName: state.schedule?.name, outcome: getRunOutcome(state) })}${resumeNote}`,
+      width,
+    ),
     ...(getRunOutcome(state) !== 'running' || rows.length === 0 ? [] : formatProgressLines(state, rows, nowMs, earlierRuns, width)),
     ...(rows.length === 0 ? [] : ['']),
     ...rows.flatMap((row, index) => [
@@ -200,7 +204,12 @@ export function buildRunStatusJson(state: RunState, nowMs?: number, earlierRuns:
     lastAtMs: state.lastAtMs,
     resumes: state.resumes,
     ...(state.phase === 'paused' && state.paused !== undefined ? { paused: state.paused } : {}),
-    ...omitUndefined({ targets: state.targets, manualNode: state.manualNode, drained: getDrainStatus(state) }),
+    ...omitUndefined({
+      scheduleName: state.schedule?.name,
+      targets: state.targets,
+      manualNode: state.manualNode,
+      drained: getDrainStatus(state),
+    }),
     nodes: buildMachineStatusRows(state).map(({ step, steps, ...row }) => ({
       ...row,
       ...(step === undefined ? {} : { step: step.id }),

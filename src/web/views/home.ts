@@ -8,6 +8,7 @@ import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory }
 import { renderRecentRunResult } from './last-run.ts';
 import { renderNextRunCard } from './next-run.ts';
 import { renderRunSections } from './run.ts';
+import { renderScheduleList } from './schedules.ts';
 import { renderSecurityChart } from './security-chart.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
 
@@ -27,7 +28,8 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
   const now = markup`${renderInventoryHeading(inventory, data.nowMs, buttons, cluster)}
     <div>${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>
     ${renderInventoryTiles(inventory, data.nowMs)}
-    <div class="panels">${renderNextRunCard(data, viewer)}${inventory.known ? renderSecurityChart(inventory.value.history, data.nowMs) : emptyHtml}</div>`;
+    <div class="panels">${renderNextRunCard(data, viewer)}${inventory.known ? renderSecurityChart(inventory.value.history, data.nowMs) : emptyHtml}</div>
+    ${renderScheduleList(data)}`;
   return { ...emptyHomeSections, now };
 }
 

@@ -78,7 +78,7 @@ export function renderRestrictedRunReport(state: RunState, { permissions }: WebU
 export function renderRestrictedPlanView(data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
   const { planned } = data.stored;
   const state = findUnfinishedDisplayedRun(data.stored)?.state;
-  if (state !== undefined)
+  if (state !== undefined && data.stored.schedule === undefined)
     return markup`<h1>Plan of the current run</h1>
       <p><a href="/">View the run</a></p>
       ${notice}${state.plan === undefined ? emptyHtml : renderPlanMachines(state.plan, viewer.permissions)}`;
@@ -120,7 +120,7 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: WebUi
 
 function renderPlanButtons(planned: DisplayedPlan, data: WebUiViewData, viewer: WebUiUser, mayNeedApproval: boolean): SafeHtml {
   if (isEmptyPlan(planned.plan)) return emptyHtml;
-  const approve = createApproveButton(planned.digest, 'the timer');
+  const approve = createApproveButton(planned.digest, 'the timer', data.stored.schedule);
   return markup`${planned.findings.some(isBlockingFinding) ? markup`<p>A run cannot start now.</p>` : emptyHtml}
     ${renderButtons(viewer, createStartButton(planned, data), mayNeedApproval ? approve : undefined)}`;
 }

@@ -1,12 +1,14 @@
 /** Decides which of the buttons that start, approve or hold a run would have an effect. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatList } from '../../model/text/format.ts';
 import { formatExpectedDowntime } from '../../notifications/upcoming-run-message.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
-import { formatWeekdayTime } from '../../report/terminal/time-format.ts';
+import { formatDateTime, formatWeekdayTime } from '../../report/terminal/time-format.ts';
 import { listDisplayedRuns, type OfferedPlan, type WebUiStoredData, type WebUiViewData } from '../page-data.ts';
+import { selectTimerFacts } from '../schedule-facts.ts';
 import type { Button } from './buttons.ts';
 import { isRunStarting } from './start-notices.ts';
 
@@ -34,6 +36,8 @@ export function describeLatestPlan(
  */
 export function createStartButton(planned: OfferedPlan, data: WebUiViewData): Button | undefined {
   const { plan, digest, findings } = planned;
+  // The timer starts the plan of a named schedule.
+  if (plan.schedule !== undefined) return undefined;
   if (isEmptyPlan(plan) || findings.some(isBlockingFinding) || isPlanOutdated(plan, data.nowMs) || isRunStarting(data)) return undefined;
   const { summary, downtime } = describeLatestPlan(planned, data.stored);
   const nextWindowAtMs = findNextWindowOpening(data);
@@ -80,18 +84,27 @@ export function findNextWindowOpening({ rootFacts, nowMs }: WebUiViewData): numb
  * Creates the button that approves the plan or withdraws its approval. Approving is offered only if the systemd timer is on and scheduled
  * runs require an approval.
  */
-export function createApprovalButton({ plan, digest }: OfferedPlan, { rootFacts }: WebUiViewData): Button | undefined {
-  if (rootFacts?.approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval' };
-  if (isEmptyPlan(plan) || rootFacts?.requiresApproval !== true || rootFacts.nextRunAtMs === undefined) return undefined;
-  return createApproveButton(digest, formatWeekdayTime(rootFacts.nextRunAtMs));
+export function createApprovalButton({ plan, digest }: OfferedPlan, { rootFacts, stored, nowMs }: WebUiViewData): Button | undefined {
+  const { schedule } = stored;
+  const { approved, requiresApproval, nextRunAtMs } = selectTimerFacts(rootFacts, schedule);
+  if (approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval', fields: omitUndefined({ schedule }) };
+  if (isEmptyPlan(plan) || requiresApproval !== true || nextRunAtMs === undefined) return undefined;
+  return createApproveButton(digest, formatScheduledStart(nextRunAtMs, nowMs), schedule);
+}
+
+/** A weekday alone would be ambiguous for a time that is further away than this. */
+const maxWeekdayDistanceMs = 7 * 24 * 3_600_000;
+
+export function formatScheduledStart(startsMs: number, nowMs: number): string {
+  return startsMs - nowMs > maxWeekdayDistanceMs ? formatDateTime(startsMs) : formatWeekdayTime(startsMs);
 }
 
 /** @param start - Names the scheduled run, such as `Sun 04:00`. */
-export function createApproveButton(digest: string, start: string): Button {
+export function createApproveButton(digest: string, start: string, schedule: string | undefined): Button {
   return {
     action: 'approve',
     label: `Approve for ${start}`,
-    fields: { plan: digest },
+    fields: { plan: digest, ...omitUndefined({ schedule }) },
     confirmation: {
       question: `Approve this plan for ${start}?`,
       consequences: ["The run's report will name you."],

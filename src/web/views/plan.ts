@@ -1,9 +1,10 @@
 /** Renders the plan page: what a run would do and in which order, how guests are affected, and what blocks the start. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { diffPlans } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
-import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../../report/terminal/time-format.ts';
+import { formatDateTime, formatRoundedMinutes } from '../../report/terminal/time-format.ts';
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../report/estimates/estimates.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
@@ -18,9 +19,10 @@ import {
 } from '../../report/plan/plan.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { findUnfinishedDisplayedRun, listDisplayedRuns, type WebUiViewData } from '../page-data.ts';
+import { selectTimerFacts } from '../schedule-facts.ts';
 import { checkForUpdatesButton, renderButtons, renderActionForm, type WebUiUser } from './buttons.ts';
 import { formatRoughDuration, renderNote, renderTiles } from './components.ts';
-import { createApprovalButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
+import { createApprovalButton, createStartButton, describeLatestPlan, formatScheduledStart, isPlanOutdated } from './plan-buttons.ts';
 import { renderPlannedPackages } from './plan-packages.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
 import { describePlannedHook } from '../../model/run/hook.ts';
@@ -34,17 +36,18 @@ const maxListedGuests = 3;
  */
 export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?: Plan): SafeHtml {
   const { stored, rootFacts, nowMs } = data;
-  const { planned } = stored;
+  const { planned, schedule } = stored;
   const run = findUnfinishedDisplayedRun(stored);
-  if (run !== undefined) {
+  if (run !== undefined && (schedule === undefined || schedule === run.state.schedule?.name)) {
     const { plan } = run.state;
     return markup`<h1>${plan === undefined ? 'The run is checking the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
       <p>This is the plan of the current run. <a href="/">View the run</a></p>${listAuditLines(getRunAudit(run.state)).map((line) => markup`<p class="soft">${capitalizeSentence(line)}</p>`)}
       ${plan === undefined ? emptyHtml : markup`${renderTurns(plan, run.earlierRuns)}${renderPlannedPackages(plan)}`}`;
   }
-  const checkButton = isCheckRunning(data) || isRunStarting(data) ? undefined : checkForUpdatesButton;
+  const checkButton =
+    isCheckRunning(data) || isRunStarting(data) ? undefined : { ...checkForUpdatesButton, fields: omitUndefined({ schedule }) };
   if (planned === undefined)
-    return markup`<h1>There is no current plan</h1>
+    return markup`<h1>There is no current plan${schedule === undefined ? emptyHtml : markup` of schedule ${schedule}`}</h1>
       <p>Check for updates to see what a run would do. The check installs nothing.</p>
       ${renderStartNotices(data)}
       ${renderButtons(viewer, checkButton && { ...checkButton, isPrimary: true })}`;
@@ -52,19 +55,20 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   const earlierRuns = listDisplayedRuns(stored);
   const { summary, downtime } = describeLatestPlan(planned, stored);
   const blockers = groupBlockingFindings(findings);
-  const approved = rootFacts?.approved?.digest === digest ? rootFacts.approved : undefined;
+  const timer = selectTimerFacts(rootFacts, schedule);
+  const approved = timer.approved?.digest === digest ? timer.approved : undefined;
   const isOutdated = isPlanOutdated(plan, nowMs);
-  const when = rootFacts?.nextRunAtMs === undefined ? 'the timer' : formatWeekdayTime(rootFacts.nextRunAtMs);
+  const when = timer.nextRunAtMs === undefined ? 'the timer' : formatScheduledStart(timer.nextRunAtMs, nowMs);
   const guestsDown = estimateGuestDowntimes(plan, earlierRuns).length;
   const downtimeTile =
     guestsDown <= maxListedGuests ? { value: capitalizeSentence(downtime) } : { value: pluralize(guestsDown, 'guest'), detail: downtime };
   return markup`<h1>${capitalizeSentence(summary)}</h1>
-    <p class="soft">Plan <code>${digest}</code> from ${formatDateTime(plan.takenAtMs)}</p>
+    <p class="soft">Plan <code>${digest}</code>${schedule === undefined ? emptyHtml : markup` of schedule <b>${schedule}</b>`} from ${formatDateTime(plan.takenAtMs)}</p>
     <div>${renderStartNotices(data)}
     ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
-    ${rootFacts?.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">The approval is for a different plan.</p>`}
-    ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, rootFacts?.approved !== undefined)}
+    ${timer.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and refuses any further restart, shutdown or machine.</p>`}
+    ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, timer.approved !== undefined)}
     ${renderFindings(blockers, `A run cannot start: ${pluralize(blockers.length, 'check')} failed`)}</div>
     ${isEmptyPlan(plan) ? emptyHtml : renderTiles('phrases', [{ label: 'Guest downtime', ...downtimeTile }])}
     <div>${renderButtons(viewer, createStartButton(planned, data), createApprovalButton(planned, data), checkButton && { ...checkButton, isPrimary: isOutdated })}
@@ -72,7 +76,7 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
     ${renderTurns(plan, earlierRuns)}
     ${renderWarnings(findings)}
     ${renderPlannedPackages(plan)}
-    ${renderRehearsalForm(data, plan, viewer)}`;
+    ${schedule === undefined ? renderRehearsalForm(data, plan, viewer) : emptyHtml}`;
 }
 
 /** Returns the findings that block a run. Those that differ only in the machine's name are grouped. */

@@ -19,6 +19,7 @@ import type { HomePageSections } from './home-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from './plan-buttons.ts';
 import { getDrainStatus } from '../../report/status/drain-status.ts';
+import { renderWaitingSchedules } from './schedules.ts';
 import { renderDrainedNode } from './drained-node.ts';
 
 /**
@@ -102,7 +103,7 @@ function renderActiveRun(run: DisplayedRun, map: ClusterMap, data: WebUiViewData
     <p class="activity">${activity}</p>
     ${renderTiles('phrases', tiles)}
     ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run will pause after ${current}` : 'The run is being cancelled'}${request.by === undefined ? emptyHtml : markup` (requested by ${request.by})`}.</p>`}
-    ${isOwnNodeBack(state, data) ? emptyHtml : renderOwnRebootNotice(run)}${renderOtherNodeLinks(data)}`;
+    ${isOwnNodeBack(state, data) ? emptyHtml : renderOwnRebootNotice(run)}${renderOtherNodeLinks(data)}${renderWaitingSchedules(data, false)}`;
 }
 
 function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMap, data: WebUiViewData, viewer: WebUiUser): SafeHtml {
@@ -119,7 +120,7 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
     buttons: renderButtons(viewer, createResumeButton(state, pause, data), createCancelButton(state)),
   })}
     ${wasRequested ? emptyHtml : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p>`}
-    ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}`;
+    ${renderTiles('phrases', [outages, summarizeUrgency(pause, outages.tone !== undefined), { label: 'Progress', value: formatProgress(run) }])}${renderWaitingSchedules(data, true)}`;
 }
 
 function createResumeButton({ run }: RunState, { code, atMs }: RecordedPause, data: WebUiViewData): Button {
@@ -189,8 +190,8 @@ function buildActionTile(isUrgent: boolean, detail: string): Tile {
   return { label: 'Action needed', value: isUrgent ? 'Now' : 'Yes, but not urgently', detail, tone: isUrgent ? 'bad' : 'warn' };
 }
 
-function describeOrigin({ cluster, beganAtMs, by, reason }: RunState): string {
-  return `${cluster}, started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
+function describeOrigin({ cluster, beganAtMs, by, reason, schedule }: RunState): string {
+  return `${cluster}, ${schedule === undefined ? '' : `schedule ${schedule.name}, `}started ${formatWeekdayTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}${formatReasonSuffix(reason)}`;
 }
 
 function formatProgress({ state, rows }: DisplayedRun): string {

@@ -1,0 +1,122 @@
+/** Implements `proxroll notify plan`, which sends the advance notice of each schedule. */
+import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../gates/admission.ts';
+import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
+import { formatHoldStatus } from '../model/cluster/hold.ts';
+import { isEmptyPlan } from '../model/plan/plan.ts';
+import { formatDateTime } from '../report/terminal/time-format.ts';
+import { capitalizeSentence } from '../report/terminal/text-layout.ts';
+import { runAnnouncementLeadTimeMs } from '../engine/planning/advance-notice.ts';
+import { getConfiguredWindowStatus } from '../engine/safety/time-left.ts';
+import { getPlanApprovalStatus } from './commands/approve.ts';
+import { findBlockingRun } from './unfinished-run.ts';
+import { findDrainedNode } from '../engine/journal/drained-node.ts';
+import { formatSuspendedRunsNotice } from '../report/status/drain-status.ts';
+import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
+import { listSchedules, type Schedule } from '../config/schedules.ts';
+import { getScheduleName } from '../model/run/run-schedule.ts';
+import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../model/run/schedule-status.ts';
+import { CommandRefusedError } from './errors.ts';
+import { Exit } from './exit-codes.ts';
+import type { CliActions } from './interfaces.ts';
+import type { CliSession } from './session.ts';
+
+/**
+ * Prints for each schedule whether its plan was sent, and why.
+ *
+ * @throws CommandRefusedError if a schedule cannot be planned. The others are announced first.
+ */
+export async function announceNextRuns(session: CliSession): Promise<void> {
+  const actions = await session.connectForRecords();
+  const statuses = await actions.readSchedules();
+  const refusals: CommandRefusedError[] = [];
+  let hasSent = false;
+  try {
+    for (const schedule of listSchedules(await session.config())) {
+      const status = statuses?.find(({ name }) => name === schedule.name);
+      try {
+        const result = await announceNextRun(session, actions, schedule, status, () => (hasSent = true));
+        session.print(`${capitalizeSentence(status === undefined ? result : `schedule ${status.name}: ${result}`)}.`);
+      } catch (error) {
+        if (!(error instanceof CommandRefusedError)) throw error;
+        refusals.push(error);
+      }
+    }
+  } finally {
+    if (hasSent) await actions.flushListeners();
+  }
+  if (refusals[0] !== undefined) throw refusals[0];
+}
+
+/**
+ * Sends the plan of the schedule's next run, if the timer starts that run within a day. Returns a sentence that says whether it did.
+ *
+ * @param status - It is missing if this is the only schedule. systemd then knows best when it starts.
+ */
+async function announceNextRun(
+  session: CliSession,
+  actions: CliActions,
+  { name, config }: Schedule,
+  status: ScheduleStatus | undefined,
+  onSent: () => void,
+): Promise<string> {
+  if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';
+  const startsMs = status === undefined ? (await actions.getNextTimerStart())?.startsMs : status.nextRunAtMs;
+  if (startsMs === undefined) return 'no plan was sent, because proxroll.timer is off';
+  const remainingMs = startsMs - session.environment.clock.now();
+  const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
+  if (remainingMs > runAnnouncementLeadTimeMs) return `${start}; its plan will be sent a day before`;
+  if (await actions.wasRunAnnounced(name, startsMs)) return `${start}; its plan has already been sent, or there was nothing to send`;
+  const hold = await actions.readClusterHold(startsMs);
+  if (hold !== undefined) return formatHoldStatus(hold);
+  const blockingRun = await findBlockingRun(actions);
+  const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
+  if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
+  if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
+  // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator or has another schedule.
+  const unfinished = blockingRun?.state;
+  const isNew = unfinished === undefined || pausedRunNeedsOperator(unfinished) || getScheduleName(unfinished) !== name;
+  const { findings, plan, cluster } = await actions.plan({
+    nodes: [],
+    schedule: name,
+    targets: isNew ? await actions.readApprovedTargets(name) : unfinished.targets?.requested,
+    trigger: { kind: 'timer' },
+    asApproved: isNew,
+    aheadMs: Math.max(0, remainingMs),
+    ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
+  });
+  const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
+  if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
+    return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;
+  if (isEmptyPlan(plan) && !isLimitedByApproval(plan) && !findings.some(({ check }) => check === 'kernel-series')) {
+    await actions.announceRun(name, startsMs);
+    return `${start}; there is nothing to do`;
+  }
+  const closed = getConfiguredWindowStatus(config, startsMs).kind === 'closed';
+  const obstacles = [
+    ...(isNew && blockingRun !== undefined
+      ? [status?.heldUpBy === undefined ? blockingRun.finding : toHoldUpFinding(status.heldUpBy)]
+      : []),
+    ...(closed ? [noOpenWindowFinding] : []),
+    ...findings.filter((finding) => !transientBlockers.includes(finding)),
+  ];
+  const approval =
+    isNew && triggerRequiresPlanApproval({ kind: 'timer' }, config) ? { approval: await getPlanApprovalStatus(actions, config, plan) } : {};
+  const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
+  await actions.announceRun(name, startsMs, { run, cluster });
+  onSent();
+  return `${start}; its plan was sent`;
+}
+
+function toHoldUpFinding(run: HoldingRun): Finding {
+  const headline = `it is held up by ${describeHoldingRun(run)}`;
+  return { check: 'lock', severity: 'blocker', subject: 'cluster', headline, evidence: '', advice: getHoldUpAdvice(run) };
+}
+
+const noOpenWindowFinding = {
+  check: 'window',
+  severity: 'blocker',
+  subject: 'cluster',
+  headline: 'no maintenance window is open when the timer starts the run',
+  evidence: '',
+  advice: 'change schedule or windows in the configuration, then: proxroll config check',
+} as const;

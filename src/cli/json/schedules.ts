@@ -1,0 +1,49 @@
+/** Describes the JSON of the state of a schedule. */
+import { runOutcomes } from '../../model/run/outcome.ts';
+import type { FailedScheduleStart, HoldingRun, LastScheduleRun, ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { approvalRecord } from './audit.ts';
+import { findings } from './findings.ts';
+import { boolean, flag, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+
+export const scheduleNameField = [optional(text), 'The named schedule whose settings the run uses.'] as const;
+
+const lastRun = object<LastScheduleRun>({
+  run: [text, "The run's id."],
+  outcome: [oneOf(...runOutcomes), 'The result. Only `finished` means success.'],
+  atMs: [number, 'When its last event happened.'],
+  hadNothingToDo: [flag, 'True if it finished with an empty plan.'],
+});
+
+const failedStart = object<FailedScheduleStart>({
+  state: [oneOf('waiting', 'refused', 'interrupted'), 'What became of the attempt.'],
+  atMs: [number, 'When it was made.'],
+  findings: [findings, 'What prevents the run.'],
+});
+
+const holdingRun = object<HoldingRun>({
+  run: [text, "The run's id."],
+  schedule: [optional(text), 'Its schedule.'],
+  waitsFor: [oneOf('operator', 'window', 'undrain'), 'What it is waiting for.'],
+  drainedNode: [optional(text), 'The node that it has drained.'],
+});
+
+export const scheduleStatus = named(
+  'ScheduleStatus',
+  'The state of a schedule.',
+  object<ScheduleStatus>({
+    name: [text, 'Its name. The top-level `schedule` is called `default`.'],
+    times: [texts, 'Its start times, as they are written in the configuration.'],
+    targets: [optional(texts), 'The targets that limit its runs.'],
+    stages: [optional(texts), 'The stages that limit its runs.'],
+    nextRunAtMs: [optional(number), 'When it starts next. It is missing if the timer is off.'],
+    missesWindow: [flag, 'True if none of its windows is open at that time.'],
+    queuedSinceMs: [optional(number), 'The time of a start that waits for another run to end.'],
+    lastRun: [optional(lastRun), 'Its last run.'],
+    lastSuccessAtMs: [optional(number), 'When one of its runs last finished without a failure.'],
+    staleAtMs: [optional(number), 'When it becomes stale, unless it succeeds before.'],
+    requiresApproval: [boolean, 'True if it runs only approved plans.'],
+    approval: [optional(approvalRecord), 'The approval for its next run.'],
+    notStarted: [optional(failedStart), "The timer's last attempt, if it started no run."],
+    heldUpBy: [optional(holdingRun), 'The paused run that keeps it from starting.'],
+  }),
+);

@@ -1,0 +1,29 @@
+/** Predicts which machines the runs of a schedule will include. */
+import { formatStageName } from '../../config/old-spellings/names.ts';
+import type { Schedule } from '../../config/schedules.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { resolveTargets } from '../targets/resolve-targets.ts';
+
+export interface ScheduleScope {
+  readonly nodes: readonly string[];
+  readonly includesMachine: (stage: string, name: string) => boolean;
+}
+
+/** A target that cannot be resolved includes nothing. */
+export function resolveScheduleScope({ settings, config }: Schedule, cluster: Pick<ClusterState, 'nodes' | 'guests'>): ScheduleScope {
+  const nodes = cluster.nodes.map(({ name }) => name);
+  const { targets, stages } = settings ?? {};
+  if (targets === undefined)
+    return {
+      nodes: stages?.includes('nodes') === false ? [] : nodes,
+      includesMachine: (stage) => stages?.includes(formatStageName(stage)) ?? true,
+    };
+  const resolved = targets
+    .map((target) => resolveTargets([target], { config, nodes, guests: cluster.guests, stages: [] }))
+    .flatMap((result) => ('headline' in result ? [] : [result]));
+  return {
+    nodes: resolved.flatMap((result) => result.nodes),
+    includesMachine: (stage, name) =>
+      resolved.some(({ machines }) => machines.some((other) => other.stage === stage && other.name === name)),
+  };
+}

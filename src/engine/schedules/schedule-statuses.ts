@@ -1,0 +1,99 @@
+/** Reads the state of each schedule. `proxroll status`, the web UI and the metrics all show this answer. */
+import { hasNamedSchedules, listSchedules, type Schedule } from '../../config/schedules.ts';
+import type { Config } from '../../config/schema.ts';
+import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isEmptyPlan } from '../../model/plan/plan.ts';
+import { isScheduleHeldUp, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { findNextStartMs } from '../../model/time/schedule-times.ts';
+import type { Ports } from '../../ports/ports.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { readMetricsHistory } from '../journal/metrics-history.ts';
+import { getRunOutcome, markIfInterrupted } from '../journal/outcome.ts';
+import type { RunHeader } from '../journal/run-header.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
+import { readLastStartAttempt } from '../lifecycle/last-start.ts';
+import { readApproval } from '../planning/approval.ts';
+import { getConfiguredWindowStatus } from '../safety/time-left.ts';
+import { describeRunIfHolding, findScheduleOfRun } from './holding-run.ts';
+import { readScheduleQueue } from './queue.ts';
+
+/** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
+const staleGraceMs = 86_400_000;
+
+export interface ServiceState {
+  readonly isTimerOn: boolean;
+  readonly isServiceActive: boolean;
+}
+
+/** Returns `undefined` without named schedules. The last run and the timer then say everything about the only schedule. */
+export async function readScheduleStatuses(
+  { config, ports: { store, clock } }: { readonly config: Config; readonly ports: Pick<Ports, 'store' | 'clock'> },
+  { isTimerOn, isServiceActive }: ServiceState,
+): Promise<readonly ScheduleStatus[] | undefined> {
+  if (!hasNamedSchedules(config)) return undefined;
+  const headers = await listRunHeaders(store);
+  const newest = await readNewestState(store, headers);
+  const holdingRun = newest && describeRunIfHolding(newest);
+  const { waiting } = await readScheduleQueue(store);
+  const { schedulesSinceMs = {} } = await readMetricsHistory(store);
+  // A successful run of everything, such as `proxroll run` after a refused start, makes up for every schedule.
+  const fullRuns = headers.filter((header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true);
+  const lastFullSuccess = await findLastSuccess(store, fullRuns);
+
+  const readStatus = async ({ name, times, settings, config: own }: Schedule): Promise<ScheduleStatus> => {
+    const runs = headers.filter((header) => findScheduleOfRun(header) === name);
+    const lastRun = await readNewestState(store, runs);
+    const lastSuccessAtMs = (await findLastSuccess(store, runs))?.lastAtMs;
+    const firstSeenAtMs = Math.min(runs[0]?.beganAtMs ?? Infinity, schedulesSinceMs[name] ?? Infinity);
+    const dueSinceMs = Math.max(lastSuccessAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
+    const dueAtMs = Number.isFinite(dueSinceMs) ? findNextStartMs(times, config.time_zone, dueSinceMs) : undefined;
+    const nextRunAtMs = isTimerOn ? findNextStartMs(times, config.time_zone, clock.now()) : undefined;
+    const requiresApproval = triggerRequiresPlanApproval({ kind: 'timer' }, own);
+    const start = await readLastStartAttempt(store, name);
+    const isMadeUpFor = start?.state === 'refused' && (lastFullSuccess?.beganAtMs ?? -Infinity) > start.atMs;
+    return {
+      name,
+      times,
+      requiresApproval,
+      ...omitUndefined({
+        targets: settings?.targets,
+        stages: settings?.stages,
+        nextRunAtMs,
+        missesWindow:
+          nextRunAtMs !== undefined && getConfiguredWindowStatus(own, nextRunAtMs).kind === 'closed' ? (true as const) : undefined,
+        queuedSinceMs: waiting.find((entry) => entry.name === name)?.dueAtMs,
+        lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive)),
+        lastSuccessAtMs,
+        staleAtMs: dueAtMs === undefined ? undefined : dueAtMs + staleGraceMs,
+        approval: requiresApproval ? await readApproval(store, name) : undefined,
+        notStarted:
+          start?.trigger === 'timer' && !isMadeUpFor
+            ? {
+                state: start.state === 'waiting' && !isServiceActive ? ('interrupted' as const) : start.state,
+                atMs: start.atMs,
+                findings: start.findings,
+              }
+            : undefined,
+        heldUpBy: holdingRun !== undefined && isScheduleHeldUp(name, holdingRun) ? holdingRun : undefined,
+      }),
+    };
+  };
+  const statuses: ScheduleStatus[] = [];
+  for (const schedule of listSchedules(config)) statuses.push(await readStatus(schedule));
+  return statuses;
+}
+
+/** A damaged journal has no state. `proxroll status` and `proxroll history` report it. */
+async function readNewestState(store: StateStore, runs: readonly RunHeader[]): Promise<RunState | undefined> {
+  const newest = runs.at(-1);
+  const stored = newest && (await readRun(store, newest.run));
+  return stored?.readable === true ? stored.state : undefined;
+}
+
+function summarizeRun(state: RunState): LastScheduleRun {
+  const outcome = getRunOutcome(state);
+  const hadNothingToDo = outcome === 'finished' && state.plan !== undefined && isEmptyPlan(state.plan);
+  return { run: state.run, outcome, atMs: state.lastAtMs, ...(hadNothingToDo ? { hadNothingToDo } : {}) };
+}

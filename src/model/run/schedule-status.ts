@@ -1,0 +1,76 @@
+/** The state of a schedule, as `proxroll status`, the web UI and the metrics show it. */
+import { formatList } from '../text/format.ts';
+import type { ApprovalRecord } from './audit.ts';
+import type { Finding } from './finding.ts';
+import type { RunOutcome } from './outcome.ts';
+
+export interface ScheduleStatus {
+  readonly name: string;
+  /** The start times, as they are written in the configuration. */
+  readonly times: readonly string[];
+  readonly targets?: readonly string[];
+  readonly stages?: readonly string[];
+  /** This is missing if the timer is off or could not be read. */
+  readonly nextRunAtMs?: number;
+  /** True if that run will not start, because none of the schedule's windows is open then. */
+  readonly missesWindow?: true;
+  /** The time of a start that is due, and waits for another run to end. */
+  readonly queuedSinceMs?: number;
+  readonly lastRun?: LastScheduleRun;
+  readonly lastSuccessAtMs?: number;
+  /** The schedule is stale from this time on, unless it succeeds before. */
+  readonly staleAtMs?: number;
+  readonly requiresApproval: boolean;
+  readonly approval?: ApprovalRecord;
+  /** The timer's last attempt, if it has started no run. */
+  readonly notStarted?: FailedScheduleStart;
+  readonly heldUpBy?: HoldingRun;
+}
+
+export interface LastScheduleRun {
+  readonly run: string;
+  readonly outcome: RunOutcome;
+  /** The time of its last event. */
+  readonly atMs: number;
+  readonly hadNothingToDo?: true;
+}
+
+export interface FailedScheduleStart {
+  readonly state: 'waiting' | 'refused' | 'interrupted';
+  readonly atMs: number;
+  readonly findings: readonly Finding[];
+}
+
+/** A paused run. Only one run can exist, so no schedule begins another until it has ended. */
+export interface HoldingRun {
+  readonly run: string;
+  /** This is missing if the run belongs to no schedule. */
+  readonly schedule?: string;
+  readonly waitsFor: 'operator' | 'window' | 'undrain';
+  readonly drainedNode?: string;
+}
+
+export function isScheduleStale({ staleAtMs }: Pick<ScheduleStatus, 'staleAtMs'>, nowMs: number): boolean {
+  return staleAtMs !== undefined && nowMs > staleAtMs;
+}
+
+/** A schedule continues its own run in the next window, so that run does not hold it up. */
+export function isScheduleHeldUp(name: string, { schedule, waitsFor }: HoldingRun): boolean {
+  return waitsFor !== 'window' || schedule !== name;
+}
+
+/** Returns a phrase such as `the paused run of schedule monthly`. */
+export function describeHoldingRun({ run, schedule, drainedNode }: HoldingRun): string {
+  if (drainedNode !== undefined) return `the drain of ${drainedNode}`;
+  return schedule === undefined ? `the paused run ${run}` : `the paused run of schedule ${schedule}`;
+}
+
+export function getHoldUpAdvice({ waitsFor, drainedNode = '' }: HoldingRun): string {
+  if (waitsFor === 'undrain') return `when the work is done: proxroll undrain ${drainedNode}`;
+  return `${waitsFor === 'window' ? 'to finish it now: proxroll resume --now' : 'to continue it: proxroll resume'}; to end it: proxroll cancel`;
+}
+
+/** Returns a phrase such as `schedules nightly and monthly`. */
+export function formatScheduleNames(names: readonly string[]): string {
+  return `${names.length === 1 ? 'schedule' : 'schedules'} ${formatList(names)}`;
+}

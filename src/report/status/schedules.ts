@@ -1,0 +1,88 @@
+/** Describes the state of each schedule. `proxroll status` prints these phrases, and the web UI shows them. */
+import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { describeHoldingRun, getHoldUpAdvice, isScheduleStale, type ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { formatTruncatedList } from '../../model/text/truncated-list.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatDateTime, formatWeekdayDateTime } from '../terminal/time-format.ts';
+
+export interface ScheduleProblem {
+  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'stale';
+  readonly text: string;
+  readonly advice: string;
+}
+
+/** Returns a phrase such as `daily 03:00; only type:ct`. */
+export function describeScheduleSettings({ times, targets, stages }: ScheduleStatus): string {
+  const scope = targets ?? stages;
+  return `${times.join(', ')}${scope === undefined ? '' : `; only ${formatTruncatedList(scope)}`}`;
+}
+
+export function describeLastResult({ outcome, hadNothingToDo }: NonNullable<ScheduleStatus['lastRun']>): string {
+  return hadNothingToDo === true ? 'nothing to do' : outcome;
+}
+
+export function describeQueuedStart(dueAtMs: number): string {
+  return `the start of ${formatDateTime(dueAtMs)} follows when the unfinished run has ended`;
+}
+
+/** Returns the option that selects the schedule, with a leading space. */
+function formatScheduleOption(name: string): string {
+  return name === defaultScheduleName ? '' : ` --schedule ${name}`;
+}
+
+/** Lists what keeps the schedule from running. The most direct cause comes first. */
+export function listScheduleProblems(status: ScheduleStatus, nowMs: number): readonly ScheduleProblem[] {
+  const { name, heldUpBy, notStarted, missesWindow, staleAtMs = 0 } = status;
+  const problems: ScheduleProblem[] = [];
+  if (heldUpBy !== undefined)
+    problems.push({ kind: 'held up', text: `no run starts during ${describeHoldingRun(heldUpBy)}`, advice: getHoldUpAdvice(heldUpBy) });
+  if (notStarted !== undefined) {
+    const { state, atMs, findings } = notStarted;
+    const [first, ...more] = findings;
+    const cause = { refused: '', waiting: '', interrupted: 'the service stopped while it waited: ' }[state];
+    const others = more.length === 0 ? '' : `, and ${more.length} more`;
+    problems.push({
+      kind: state === 'waiting' ? 'waiting' : 'not started',
+      text: `${formatDateTime(atMs)}, ${cause}${first?.headline ?? 'unknown reason'}${others}`,
+      advice: more.length === 0 ? (first?.advice ?? '') : `to see all problems: proxroll plan${formatScheduleOption(name)}`,
+    });
+  }
+  if (missesWindow === true)
+    problems.push({
+      kind: 'no window',
+      text: 'the next run will not start, because no maintenance window is open then',
+      advice: 'change schedule or windows in the configuration, then: proxroll config check',
+    });
+  if (isScheduleStale(status, nowMs))
+    problems.push({
+      kind: 'stale',
+      text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
+      advice: problems.length > 0 ? '' : `to catch up: proxroll run${formatScheduleOption(name)}`,
+    });
+  return problems;
+}
+
+export function formatScheduleStatus(status: ScheduleStatus, nowMs: number, { width }: TextOutputOptions): string {
+  const { name, queuedSinceMs, nextRunAtMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
+  const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
+  const advice = (text: string) => (text === '' ? [] : wrapAdvice('    next: ', text, width));
+  const approvalLines =
+    approval === undefined
+      ? [...line('approval', 'none yet'), ...advice(`review and approve its plan: proxroll approve${formatScheduleOption(name)}`)]
+      : line(
+          'approval',
+          `plan ${approval.digest}${approval.by === undefined ? '' : `, by ${approval.by}`} on ${formatDateTime(approval.atMs)}`,
+        );
+  return [
+    ...wrapText(`Schedule ${name} (${describeScheduleSettings(status)})`, width),
+    ...(queuedSinceMs === undefined ? [] : line('queued', describeQueuedStart(queuedSinceMs))),
+    ...line('next run', nextRunAtMs === undefined ? 'not scheduled' : formatWeekdayDateTime(nextRunAtMs)),
+    ...line('last run', lastRun === undefined ? 'none yet' : `${formatDateTime(lastRun.atMs)}, ${describeLastResult(lastRun)}`),
+    ...(lastRun === undefined || lastRun.outcome === 'finished'
+      ? []
+      : line('last success', lastSuccessAtMs === undefined ? 'none yet' : formatDateTime(lastSuccessAtMs))),
+    ...(requiresApproval ? approvalLines : []),
+    ...listScheduleProblems(status, nowMs).flatMap((problem) => [...line(problem.kind, problem.text), ...advice(problem.advice)]),
+  ].join('\n');
+}

@@ -1,0 +1,234 @@
+/** Tests what `status`, the metrics, the notifications and the web UI say about named schedules. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
+import type { ScheduleStatus } from '../../src/model/run/schedule-status.ts';
+import { createWebUiRequestHandler } from '../../src/web/routes.ts';
+import { createHttpClient } from '../../src/adapters/network/http-client.ts';
+import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
+import { createTicket, startFakeProxmoxLogin } from '../web/fake-proxmox-login.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' }];
+const toSeconds = (time: string) => Date.parse(`${time}Z`) / 1000;
+
+/** The simulation begins on Sunday, 2026-03-01, at 04:00. */
+async function createSite(nodeSettings = '', more = '') {
+  const program = await SimulatedProgram.make({
+    world: { nodes: { pve1: { pending } }, guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { pending } } } },
+    ownNode: 'pve1',
+    config: `time_zone: UTC
+guests: { patch: all }
+receivers: { us: { kind: mail, to: [root] } }
+schedules:
+  nightly: { schedule: daily 03:00, stages: guests }
+  nodes: { schedule: tue 05:00, stages: nodes${nodeSettings} }
+${more}`,
+    mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
+  });
+  program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  program.nextStartMs = Date.parse('2027-01-01');
+  const sent: NotificationMessage[] = [];
+  program.onTold = (_receiver, message) => void sent.push(message);
+  const waitUntil = (time: string) => program.clock.pass(toSeconds(time) * 1000 - program.clock.now());
+  const type = async (line: string) => (await program.calls(line.split(' '))).out.replaceAll(/\s+/g, ' ');
+  return {
+    program,
+    sent,
+    type,
+    waitUntil,
+    takeSubjects: () => sent.splice(0).map(formatNotificationSubject),
+    fireTimer: async (time: string) => {
+      await waitUntil(time);
+      program.startedByTimer = true;
+      const exit = await program.runs();
+      program.startedByTimer = false;
+      return exit;
+    },
+    readSchedules: async () => (JSON.parse(await type('status --json')) as { schedules: readonly ScheduleStatus[] }).schedules,
+    /** Returns each series without its prefix and the label `cluster`. */
+    readMetrics: async () => {
+      const { out } = await program.calls(['metrics']);
+      const series = [...out.replaceAll(/,?cluster="pve1"/g, '').matchAll(/^proxroll_(\S+?)(?:\{\})? (\S+)$/gm)];
+      return new Map(series.map(([, name = '', value]) => [name, Number(value)]));
+    },
+  };
+}
+
+type Site = Awaited<ReturnType<typeof createSite>>;
+
+/** Serves the web UI from the simulated state directory, with the real root helper. */
+async function withWebUi(
+  { program }: Site,
+  work: (open: (url: string) => Promise<string>, press: (fields: Record<string, string>) => Promise<string>) => Promise<void>,
+): Promise<void> {
+  const login = await startFakeProxmoxLogin({ guests: [], wrongTicketMs: 0 });
+  let answered: Promise<unknown> = Promise.resolve();
+  let skippedMs = 0;
+  const clock = createSystemClock();
+  const handle = createWebUiRequestHandler({
+    store: program.disk.open(),
+    http: createHttpClient(),
+    clock: { ...clock, now: () => program.clock.now(), elapsed: () => clock.elapsed() + skippedMs },
+    secret: 'secret',
+    sendAction: ({ wish }) => {
+      const answer = answered.then(() => program.wishes(wish));
+      answered = answer;
+      return answer;
+    },
+    isServiceActive: () => Promise.resolve(false),
+    api: login.api,
+  });
+  const send = async (method: string, url: string, body = '') => {
+    const [path = '', query = ''] = url.split('?');
+    const cookie = `PVEAuthCookie=${encodeURIComponent(createTicket('root@pam', program.clock.now()))}`;
+    const response = await handle({
+      method,
+      path,
+      query,
+      body,
+      from: '192.0.2.7',
+      headers: { host: 'pve1', origin: 'https://pve1', cookie },
+    });
+    await answered;
+    skippedMs += 5000;
+    return 'live' in response ? '' : response.body;
+  };
+  // The first request only asks the root helper for its facts.
+  const open = (url: string) => send('GET', url).then(() => send('GET', url));
+  const press = async (fields: Record<string, string>) => {
+    const token = /name="token" value="(\w+)"/.exec(await open('/'))?.[1] ?? '';
+    return send('POST', '/wish', new URLSearchParams({ token, ...fields }).toString());
+  };
+  await work(open, press).finally(() => login.close());
+}
+
+const toText = (html: string) => html.replaceAll(/<[^>]+>/g, '').replaceAll(/\s+/g, ' ');
+
+test('a nightly schedule of the guests does not hide that the schedule of the nodes is refused and stale', async () => {
+  const { fireTimer, type, readSchedules, readMetrics, takeSubjects } = await createSite(', timer: approved-plans');
+  await type('metrics');
+  assert.deepEqual(
+    [await fireTimer('2026-03-02T03:00'), await fireTimer('2026-03-03T05:00'), await fireTimer('2026-03-05T03:00')],
+    [0, 3, 0],
+  );
+  assert.deepEqual(takeSubjects(), [
+    'started: 1 guest (pve1, nightly)',
+    '1 guest patched (pve1, nightly)',
+    'not started: no plan is approved for schedule nodes (pve1, nodes)',
+  ]);
+  const status = await type('status');
+  assert.match(
+    status,
+    /Schedule nightly \(daily 03:00; only guests\) next run: Fri 2026-03-06 03:00 last run: 2026-03-05 03:0\d, nothing to do/,
+  );
+  assert.match(status, /Schedule nodes .* last run: none yet approval: none yet .* not started: 2026-03-03 05:00, no plan is approved/);
+  assert.match(status, /stale: a run should have succeeded by 2026-03-04 05:00/);
+  const [nightly, nodes] = await readSchedules();
+  assert.deepEqual([nightly?.lastRun?.outcome, nightly?.notStarted, nodes?.notStarted?.state], ['finished', undefined, 'refused']);
+  const metrics = await readMetrics();
+  assert.equal(metrics.get('last_success_timestamp_seconds'), undefined);
+  assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-07T03:00'));
+  assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nodes"}'), toSeconds('2026-03-04T05:00'));
+  assert.equal(metrics.get('schedule_next_run_timestamp_seconds{schedule="nodes"}'), toSeconds('2026-03-10T05:00'));
+  assert.deepEqual([metrics.get('schedule_start_refused{schedule="nodes"}'), metrics.get('nodes_scheduled')], [1, 1]);
+  assert.match(await type('history'), /1 package, 0 reboots; schedule nightly/);
+  assert.match(await type('report'), /, schedule nightly/);
+});
+
+test('a manual run makes up for a schedule only if it includes that schedule', async () => {
+  const { program, fireTimer, type, waitUntil, readSchedules } = await createSite(', timer: approved-plans');
+  await type('metrics');
+  await fireTimer('2026-03-03T05:00');
+  await waitUntil('2026-03-05T12:00');
+  const runByHand = async (line: string) => {
+    await type(line);
+    await program.ends();
+    const { notStarted, staleAtMs = 0 } = (await readSchedules())[1] ?? assert.fail();
+    return [notStarted?.state, staleAtMs / 1000];
+  };
+  assert.deepEqual(await runByHand('run --yes --stage guests'), ['refused', toSeconds('2026-03-04T05:00')]);
+  assert.deepEqual(await runByHand('run --yes'), [undefined, toSeconds('2026-03-11T05:00')]);
+});
+
+test('a run with targets is a success of its schedule, and the runs of one schedule do not displace those of another', async () => {
+  const { fireTimer, readSchedules, readMetrics, type } = await createSite(
+    '',
+    '  wiki: { schedule: mon 01:00, targets: wiki }\nkeep_runs: 1\n',
+  );
+  await fireTimer('2026-03-02T01:00');
+  for (const day of [3, 4, 5]) await fireTimer(`2026-03-0${day}T03:00`);
+  assert.equal(Math.floor(((await readSchedules())[2]?.lastSuccessAtMs ?? 0) / 3_600_000) * 3600, toSeconds('2026-03-02T01:00'));
+  assert.equal((await readMetrics()).get('schedule_last_run_outcome{schedule="wiki",outcome="finished"}'), 1);
+  assert.match(await type('history'), /schedule wiki; only wiki/);
+});
+
+test('every view says that a paused run holds up another schedule, until it is cancelled', async () => {
+  const site = await createSite();
+  const { program, fireTimer, type, waitUntil, readMetrics, readSchedules, sent, takeSubjects } = site;
+  program.onRunEvent = ({ type }) => void (type === 'plan.made' && program.disk.files.set('control', 'pause\n'));
+  await fireTimer('2026-03-03T05:00');
+  program.onRunEvent = () => undefined;
+  assert.deepEqual(sent.splice(0).at(-1)?.facts.at(-1), {
+    name: 'holds up',
+    value: 'schedules nightly and nodes; to continue it: proxroll resume; to end it: proxroll cancel',
+  });
+  await waitUntil('2026-03-03T20:00');
+  await type('notify plan');
+  assert.equal(await fireTimer('2026-03-04T03:00'), 4);
+  assert.deepEqual(takeSubjects(), [
+    'will not start on Wed 03:00: it is held up by the paused run of schedule nodes (pve1, nightly)',
+    'schedule nightly not started: the last run is paused (pve1, nodes)',
+  ]);
+  assert.match(
+    await type('status'),
+    /Schedule nightly .* queued: .* held up: no run starts during the paused run of schedule nodes next: to continue it: proxroll resume/,
+  );
+  assert.equal((await readMetrics()).get('schedule_held_up{schedule="nightly"}'), 1);
+  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /This run holds up schedules nightly and nodes\./));
+  await type('cancel');
+  await program.ends();
+  assert.deepEqual(
+    (await readSchedules()).map(({ heldUpBy }) => heldUpBy),
+    [undefined, undefined],
+  );
+});
+
+test('each schedule gets one advance notice, and none if it has nothing to do', async () => {
+  const { program, type, waitUntil, takeSubjects } = await createSite(', timer: approved-plans');
+  await waitUntil('2026-03-02T12:00');
+  await type('notify plan');
+  await type('notify plan');
+  assert.deepEqual(takeSubjects(), [
+    'planned for Tue 03:00: 1 guest (pve1, nightly)',
+    'approval needed before Tue 05:00: 1 node (pve1, nodes)',
+  ]);
+  program.world.guest(110).inside?.apt.pending.splice(0);
+  await waitUntil('2026-03-03T12:00');
+  assert.match(await type('notify plan'), /Schedule nightly: .* there is nothing to do\. Schedule nodes: .* a day before/);
+  assert.deepEqual(takeSubjects(), []);
+});
+
+test('the web UI shows and approves the plan of a schedule, which a run of another one does not outdate', async () => {
+  const site = await createSite(', timer: approved-plans');
+  await withWebUi(site, async (open, press) => {
+    assert.match(await open('/'), /<a href="\/plan\?schedule=nodes">Review and approve the plan/);
+    assert.match(toText(await open('/plan?schedule=nodes')), /There is no current plan of schedule nodes/);
+    await press({ wish: 'look', schedule: 'nodes' });
+    assert.match(toText(await open('/plan')), /There is no current plan/);
+    await site.fireTimer('2026-03-02T03:00');
+    const page = await open('/plan?schedule=nodes');
+    assert.match(toText(page), /1 node.* of schedule nodes .*Approve for Tue 05:00/);
+    assert.doesNotMatch(page, /Start now|wiki/);
+    const plan = /name="plan" value="(\w+)"/.exec(page)?.[1] ?? '';
+    assert.match(await press({ wish: 'approve', plan, schedule: 'nodes' }), /the timer will run it at 2026-03-03 05:00/);
+    assert.match(toText(await open('/plan?schedule=nodes')), /Approved by anna@pam for Tue 05:00/);
+    await press({ wish: 'withdraw', schedule: 'nodes' });
+    assert.equal((await site.readSchedules())[1]?.approval, undefined);
+    await press({ wish: 'approve', plan, schedule: 'nodes' });
+    assert.match(await press({ wish: 'look', schedule: 'gone' }), /there is no schedule gone/);
+    assert.match(await press({ wish: 'withdraw', schedule: '../x' }), /did not come from a form/);
+  });
+  assert.equal(await site.fireTimer('2026-03-03T05:00'), 0);
+  assert.deepEqual(site.program.world.node('pve1').apt.pending, []);
+});
