@@ -375,6 +375,8 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     ];
   });
   const order = [...nodes, ...machines.map(({ node, plannedWork }): NameValuePair => [node, plannedWork.join('; ')])];
+  const reason = state.reason ?? state.approval?.reason;
+  const reasons: readonly NameValuePair[] = reason === undefined ? [] : [['reason', reason]];
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'started',
@@ -382,8 +384,9 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     outcome: `started: ${state.rollback === undefined ? formatMachineCounts([...nodePlans, ...machines]) : `rollback of ${state.rollback.node}`}`,
     text: '',
     ...buildFullAndBriefNotificationFacts(
-      [...order, ...skippedMachines.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
+      [...reasons, ...order, ...skippedMachines.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
       [
+        ...reasons,
         ...mergeNotificationFactsByValue(order),
         ...mergeNotificationFactsByValue(skippedMachines.map(({ subject, why }): NameValuePair => [subject, why])).map(
           ([who, why]): NameValuePair => [`not planned: ${who}`, why],

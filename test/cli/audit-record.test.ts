@@ -14,6 +14,7 @@ function makeProgram(config = ''): Promise<SimulatedProgram> {
   return SimulatedProgram.make({
     world: parseWorldFile(world, 'world.yaml'),
     ownNode: 'pve1',
+    mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
     config: `guests: { patch: { 110: web } }\n${config}`,
   });
 }
@@ -73,6 +74,21 @@ test('treats a reason as text on one line, and keeps it and its author out of th
   const next = await readJson(program, 'report');
   assert.deepEqual([next.by, next.startReason, next.isDirectStart, next.changed], [undefined, undefined, true, false]);
   assert.match((await program.calls(['report'])).out, /started with systemctl start, which does not record the user/);
+});
+
+test('sends the reason with the start, and gives the timer none that a command has left behind', async () => {
+  const program = await makeProgram('receivers: { admin: { kind: mail, to: [root] } }\n');
+  const reasons: string[] = [];
+  program.onTold = (_receiver, { kind, facts }) =>
+    reasons.push(...facts.flatMap(({ name, value }) => (name === 'reason' ? `${kind}: ${value}` : [])));
+  await program.calls(['run', '--yes', '--reason', 'CHG-5']);
+  await program.ends();
+  assert.deepEqual(reasons, ['started: CHG-5']);
+  program.disk.files.set('asked-by', 'maria\nCHG-6\n');
+  program.startedByTimer = true;
+  await program.runs();
+  const { by, startReason } = (await readJson(program, 'history')).at(-1);
+  assert.deepEqual([by, startReason], ['the timer', undefined]);
 });
 
 test('names no approver if an operator runs another plan than the approved one', async () => {

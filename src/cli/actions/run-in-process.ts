@@ -38,7 +38,8 @@ export async function executeRunInProcess(
     {
       only: options.nodes,
       trigger: options.trigger,
-      ...requester,
+      // A command whose start came to nothing may have left its user and reason behind.
+      ...(options.trigger.kind === 'timer' ? { by: 'the timer' } : requester),
       ...omitUndefined({ targets: options.targets, schedule: options.schedule, onWait: options.onWait }),
       stop,
       onEvent: (entry, state) => {
