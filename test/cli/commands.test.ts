@@ -57,6 +57,7 @@ function stored(state: RunState | undefined, carried = false): Partial<CliAction
     isServiceActive: () => Promise.resolve(carried),
     holds: () => Promise.resolve([]),
     readLastStart: () => Promise.resolve(undefined),
+    readSchedules: () => Promise.resolve(undefined),
   };
 }
 

@@ -53,6 +53,7 @@ async function printCommand(inventory: Inventory, ...argv: readonly string[]): P
       readRuns: () => Promise.resolve([]),
       holds: () => Promise.resolve([]),
       readLastStart: () => Promise.resolve(undefined),
+      readSchedules: () => Promise.resolve(undefined),
       getNextTimerStart: () => Promise.resolve(undefined),
     },
   });
