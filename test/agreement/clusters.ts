@@ -33,11 +33,11 @@ export function withSchedules(cluster: TestCluster, seed: number): TestCluster {
   const { schedule: _times, ...settings } = parse(cluster.config) as Readonly<Record<string, unknown>>;
   const mayInstall = settings['upgrade'] !== 'none';
   const tested = {
-    schedule: 'daily 04:00',
+    schedule: ['daily 04:00'],
     ...stream.pick([{}, { stages: ['nodes'] }, { stages: ['guests', 'machines'] }, { targets: [cluster.ownNode, 'type:ct', 'type:vm'] }]),
     ...(mayInstall ? stream.pick([{}, { upgrade: 'security' }, { reboot: 'never' }, { reboot: 'always' }]) : {}),
   };
-  const schedules = { other: { schedule: 'sat 12:00', timer: 'approved-plans' }, tested };
+  const schedules = { other: { schedule: ['sat 12:00'], timer: 'approved-plans' }, tested };
   const config = stringify({ ...settings, time_zone: 'UTC', schedules }, { lineWidth: 0, aliasDuplicateObjects: false });
   return { ...cluster, name: `${cluster.name} with schedules`, config, schedule: 'tested' };
 }

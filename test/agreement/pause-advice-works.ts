@@ -82,18 +82,26 @@ function listRejectedInstalls(world: World): readonly string[] {
 }
 
 /** Two nodes are enough for every pause, also for those that protect the next node. The run starts at once. */
-function buildScenario({ name, world, ownNode, config }: TestCluster, fault: LastingFault, nodes: string[], seed: number): Scenario {
+function buildScenario(
+  { name, world, ownNode, config, schedule }: TestCluster,
+  fault: LastingFault,
+  nodes: string[],
+  seed: number,
+): Scenario {
   const { windows: _windows, ...settings } = (parse(config) ?? {}) as Readonly<Record<string, unknown>>;
   const own = world.nodes[ownNode];
+  const targets = nodes.map((node) => `node:${node}`);
+  const schedules =
+    schedule === undefined ? {} : { schedules: { other: { schedule: ['sat 12:00'] }, [schedule]: { schedule: ['daily 04:00'], targets } } };
   return {
     file: name,
     intent: 'The advice of each pause must work',
     world: { ...world, nodes: { ...world.nodes, [ownNode]: { ...own, files: { ...own?.files, ...hookFiles } } } },
     ownNode,
-    config: { ...settings, ...fault.config },
+    config: { ...settings, ...schedules, ...fault.config },
     seed,
     only: [],
-    targets: nodes.map((node) => `node:${node}`),
+    ...(schedule === undefined ? { targets } : { schedule }),
     do: [],
     expect: { run: 'finished' },
   };

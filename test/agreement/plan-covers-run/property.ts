@@ -53,7 +53,8 @@ async function announceAndRun(program: SimulatedProgram, command: readonly strin
   await program.runs();
   program.startedByTimer = false;
   // The web UI starts no blocked plan. The timer may still run it, because it waits for a backup or another obstacle to pass.
-  const missingDialog = `${out}${err}`.includes('A run cannot start') ? [] : noDialog;
+  // Nor does it start the plan of a named schedule.
+  const missingDialog = `${out}${err}`.includes('A run cannot start') || program.schedule !== undefined ? [] : noDialog;
   const announcements = [plan, notice, dialog ?? missingDialog].flat();
   const unannounced = listInterruptedMachines(program).flatMap((name) =>
     announcements.flatMap(({ view, interrupted }) => (mentions(interrupted, name) ? [] : `${name} went down, but ${view} did not say so`)),
