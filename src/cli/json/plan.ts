@@ -216,7 +216,7 @@ const targetMachine = object<TargetMachine>({
 
 const unusableTarget = object<UnusableTarget>({
   target: [text, 'The target as it is configured.'],
-  why: [text, 'Why it cannot be used.'],
+  why: [text, 'Why it cannot be used.', { as: 'reason' }],
 });
 
 const runSchedule = named(
