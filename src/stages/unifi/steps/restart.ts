@@ -19,6 +19,7 @@ import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-resta
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiControllerError } from './device-access.ts';
 import { waitForDuration, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -108,6 +109,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     await throwIfPauseOrCancelRequested(`${step.node} was about to be restarted`, context);
+    assertWindowOpen(`${step.node} was not restarted`, context);
     const { seenAtS = 0 } = device;
     try {
       await pauseRunOnUnifiControllerError(
@@ -177,6 +179,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
 async function restartOverSsh(step: MachineStep, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
   const { device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
+  if (begun.has(step.id) && !tried.has(step.id)) assertWindowOpen(`${step.node} was not restarted`, context);
   try {
     const { host, uptimeS } = await connectOverSsh(step, device, context);
     if (tried.has(step.id) || uptimeS * 1000 <= getStepElapsedMs(step, context)) return;
