@@ -330,8 +330,8 @@
 #ssh_keys: []
 
 # The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first. Each named schedule
-# counts separately, and its last success is always kept. Scheduled runs with nothing to do do not count: the
-# last 7 of each schedule are kept.
+# counts separately, and its last success is always kept. Scheduled runs with nothing to do also count
+# separately.
 # (whole number, 1 or more)
 #keep_runs: 100
 

@@ -5,14 +5,12 @@
 import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
 import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import { describeTemporaryChange, getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
-import { isEmptyPlan } from '../../src/model/plan/plan.ts';
-import type { RunEvent } from '../../src/model/run/event.ts';
 import { toStoredEvent } from '../../src/model/stored-names.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { arrivedAfterRebootOrder } from './guests.ts';
-import { splitIntoRuns, wasShutDownByOperator, type RunHistory } from './history.ts';
+import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 import type { World } from '../world/world.ts';
 
@@ -43,27 +41,14 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
   const begins = journal
     .map(({ event }) => event.type === 'run.resumed' || (event.type === 'steps.planned' && event.wave === 'put-back'))
     .lastIndexOf(true);
-  const deleted = new Set(listDeletableIdleRuns(journal.filter(({ by }) => by === onDisk.by)).flat());
-  for (const entry of journal.slice(Math.max(0, begins))) {
-    const { by, event } = entry;
-    if (by !== onDisk.by || deleted.has(entry)) continue;
+  for (const { by, event } of journal.slice(Math.max(0, begins))) {
+    if (by !== onDisk.by) continue;
     const text = JSON.stringify(toStoredEvent(event));
     const found = onDisk.text.indexOf(text, from);
     if (found < 0) return `${event.type} was logged, but is missing from the journal on disk`;
     from = found + text.length;
   }
   return undefined;
-}
-
-/** Of the timer's runs that had nothing to do, only the last seven are kept. */
-function listDeletableIdleRuns(journal: RunHistory['journal']): readonly RunHistory['journal'][] {
-  const isIdle = (events: readonly RunEvent[]) =>
-    events.some((event) => event.type === 'run.began' && event.trigger === 'timer') &&
-    events.some((event) => event.type === 'plan.made' && isEmptyPlan(event.plan)) &&
-    events.at(-1)?.type === 'run.finished';
-  return splitIntoRuns(journal)
-    .filter((run) => isIdle(run.map(({ event }) => event)))
-    .slice(0, -7);
 }
 
 /** A node that the journal lists as rebooted must really have gone down. */

@@ -67,6 +67,12 @@ test('does not repeat the warning of a run that has patched something', async ()
   assert.deepEqual(await runNight(), []);
 });
 
+test('keeps idle runs up to keep_runs, as earlier releases did', async () => {
+  const { program, runNight } = await createSite('keep_runs: 9\n');
+  for (let night = 0; night < 9; night++) await runNight();
+  assert.equal((await program.calls(['history'])).out.trim().split('\n').length, 9);
+});
+
 test('keeps a real run in the history, however many idle runs follow', async () => {
   const { program, runNight, publishUpdate } = await createSite('keep_runs: 2\n');
   publishUpdate(110);

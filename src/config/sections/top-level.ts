@@ -251,7 +251,7 @@ export const keysSchema = z.strictObject({
     100,
     1,
     unlimited,
-    'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first. Each named schedule counts separately, and its last success is always kept. Scheduled runs with nothing to do do not count: the last 7 of each schedule are kept.',
+    'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first. Each named schedule counts separately, and its last success is always kept. Scheduled runs with nothing to do also count separately.',
   ),
   keep_days: integerKey(
     730,

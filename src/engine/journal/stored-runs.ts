@@ -178,9 +178,6 @@ export async function removeStaleResumeMarker(store: StateStore): Promise<RunSta
   return found.state;
 }
 
-/** This many idle runs are kept for each schedule, which is a week of nights. */
-const keptIdleRuns = 7;
-
 /**
  * Deletes ended runs that are not among the newest `keep` runs or that started before `beforeMs`. Each schedule counts separately, and so
  * do its idle runs. The newest run, each schedule's last success, and all unfinished or damaged runs are always kept.
@@ -199,7 +196,7 @@ export async function deleteOldRuns(
     const count = (counts.get(group) ?? 0) + 1;
     counts.set(group, count);
     const isTooOld = firstRecent === -1 || index < firstRecent;
-    if (index < headers.length - 1 && (isTooOld || count > (isIdle ? Math.min(keep, keptIdleRuns) : keep))) expired.unshift(header);
+    if (index < headers.length - 1 && (isTooOld || count > keep)) expired.unshift(header);
   }
   for (const { run, schedule } of expired) {
     const stored = await readRun(store, run);
