@@ -59,8 +59,7 @@ export function createStartedVmReader(
       if (pid === undefined) return [];
       const process = identifyProcess(node, pid);
       const known = machines.get(vmid) ?? cluster.runningMachines?.[vmid];
-      const isKnown = known === undefined ? runsReplacedQemu(pid, node, cluster) : isMachineOfProcess(known, process);
-      return isKnown ? [] : [{ vmid, process }];
+      return known !== undefined && isMachineOfProcess(known, process) ? [] : [{ vmid, process }];
     });
     if (started.length === 0) return;
     const read = await tryQuery(shell, runningMachinesQuery(name));
@@ -80,12 +79,6 @@ export async function readMachinesOfNode(name: string, context: RunContext): Pro
   if (!cached.nodes.some((other) => isNewer(getNodeOrThrow(cached, name), other))) return cached;
   const addStartedVms = createStartedVmReader(({ node }) => node === name, context);
   return (await addStartedVms(await refreshClusterState(context))).cluster;
-}
-
-/** If the nodes began with the same QEMU, nothing was read. A VM whose QEMU has been replaced on disk was then started on that version. */
-function runsReplacedQemu(pid: number, { host }: NodeFacts, { runningMachines }: ClusterState): boolean {
-  const stale = host.answered ? host.facts.staleProcesses : undefined;
-  return runningMachines === undefined && stale?.known === true && stale.value.some((process) => process.pid === pid);
 }
 
 function identifyProcess({ host }: NodeFacts, pid: number | undefined): string | undefined {
