@@ -17,8 +17,9 @@ export function startClientWork(world: Pick<SimEnvironment, 'timers' | 'log'>, n
   }
 }
 
-/** A task on a datastore in maintenance mode fails immediately. */
+/** A task on a datastore in maintenance mode fails immediately. The proxy runs all tasks, so none starts without it. */
 function startBackupTask(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, type: string, id: string, forMs: number): void {
+  if (node.failedUnits.includes('proxmox-backup-proxy.service')) return;
   const store = id.split(':')[0] ?? '';
   if ((node.serving.stores.get(store) ?? '') !== '') return;
   const task = { pid: node.nextPid(), startedAtS: Math.floor(world.timers.now() / 1000), type, id };

@@ -35,6 +35,8 @@ type ProvidedService =
   | { readonly kind: 'file-server'; readonly writers: readonly string[] }
   /** The machine is a backup or file server. `activities` describes the tasks and clients that are using it. */
   | { readonly kind: 'clients'; readonly activities: readonly string[] }
+  /** The machine is a server that is about to be rolled back, which would discard what these clients write, even after they have finished. */
+  | { readonly kind: 'clients-since-snapshot'; readonly activities: readonly string[] }
   /** The machine is a guest that a backup or another task has locked. `fix` says how to remove a lock that no task holds. */
   | { readonly kind: 'lock'; readonly lock: string; readonly fix: string }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
@@ -144,6 +146,11 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (dependency.activities.length === 0) return [];
       const why = `it is in use: ${formatShortList(dependency.activities)}`;
       return [{ why, fix: 'check whether that job or client is stuck', transient: true }];
+    }
+    case 'clients-since-snapshot': {
+      if (dependency.activities.length === 0) return [];
+      const why = `it is in use again, and a rollback would discard that work: ${formatShortList(dependency.activities)}`;
+      return [{ why, fix: 'repair the server, or roll it back yourself once it is idle', transient: false }];
     }
     case 'lock':
       return [{ why: `it is locked (${dependency.lock})`, fix: dependency.fix, transient: true }];

@@ -16,7 +16,12 @@ import { selectMachinesToPatch } from './select-machines.ts';
 import { listInterfacesKeepingNameAtBoot, storageServerHealthChecks } from './server-checks.ts';
 import { shutDownDependentGuestsHandler, startDependentGuestsHandler } from './steps/dependent-guests.ts';
 import { waitForIdleStorageServerHandler } from './steps/wait-until-idle.ts';
-import { bringStorageServerOnlineHandler, takeStorageServerOfflineHandler, wrapStepWithStorageServerOffline } from './steps/offline.ts';
+import {
+  bringStorageServerOnlineHandler,
+  takeStorageServerOfflineHandler,
+  wrapRollbackShutdown,
+  wrapStepWithStorageServerOffline,
+} from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
 
@@ -29,6 +34,7 @@ const steps = {
   'apk-upgrade': wrapStepWithStorageServerOffline(common['apk-upgrade']),
   'update-app': wrapStepWithStorageServerOffline(common['update-app']),
   restart: wrapStepWithStorageServerOffline(withInterfaceNameCheck(common.restart)),
+  'shut-down': wrapRollbackShutdown(common['shut-down']),
   quiet: waitForIdleStorageServerHandler,
   close: takeStorageServerOfflineHandler,
   open: bringStorageServerOnlineHandler,

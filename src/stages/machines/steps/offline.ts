@@ -105,6 +105,26 @@ function wasTakenOffline(step: MachineStep, context: RunContext): boolean {
   return context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
 }
 
+/** A server is verified after it is back online, so a client may have begun to use it by the time of its rollback. */
+export function wrapRollbackShutdown(inner: MachineStepHandler): MachineStepHandler {
+  return {
+    ...inner,
+    dependencies: async (step, memo, context) => {
+      const dependencies = (await inner.dependencies?.(step, memo, context)) ?? [];
+      if (!wasTakenOffline(step, context) || findOfflineChange(step, context) !== undefined) return dependencies;
+      try {
+        await refreshMachineConnectionTarget(step, context);
+        const activities = await listStorageServerActivities(step, context);
+        return [...dependencies, knownValue({ kind: 'clients-since-snapshot', activities } as const)];
+      } catch (error) {
+        // A server that is too broken to list its clients needs the rollback most.
+        if (!isTransientError(error)) throw error;
+        return dependencies;
+      }
+    },
+  };
+}
+
 /**
  * Wraps a step so that it runs only while the server is idle and offline. An upgrade or a power cut may have started the server's services
  * again since it was taken offline.
