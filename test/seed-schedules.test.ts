@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { runSchedulesSeed } from './seed-schedules.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
-for (const seed of [3, 24])
+// Seed 35 patches a guest with an approval and `upgrade: security`.
+for (const seed of [3, 24, 35])
   test(`several schedules take turns: seed ${seed}`, async () => {
     const { wrong, rehearsal } = await runSchedulesSeed(seed, runProxrollAgent);
     assert.deepEqual(wrong, []);

@@ -3,6 +3,7 @@
  * Meanwhile the service is killed or paused, a target is deleted, and schedules are edited.
  */
 import { stringify } from 'yaml';
+import type { RunHistory } from '../sim/invariants/history.ts';
 import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
 import { runScenario, type AgentMain } from '../sim/scenario/runner.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
@@ -22,7 +23,15 @@ export async function runSchedulesSeed(seed: number, main: AgentMain): Promise<S
   const rehearsal = await runScenario(parseScenario(text, `seed ${seed}`), main);
   const drawn = text.split('\n').flatMap((line) => (line.startsWith('# ') ? [line.slice(2)] : []));
   // Not every run reaches the step that a fault waits for.
-  return { seed, drawn, rehearsal, wrong: rehearsal.problems.filter((problem) => !rehearsal.unfiredTriggers.includes(problem)) };
+  const problems = rehearsal.problems.filter((problem) => !rehearsal.unfiredTriggers.includes(problem));
+  return { seed, drawn, rehearsal, wrong: [...problems, ...listFailedMachines(rehearsal.history)] };
+}
+
+/** The invariants accept a failure that is reported. In these worlds nothing damages a machine or forbids its plan, so none may fail. */
+function listFailedMachines({ journal }: RunHistory): readonly string[] {
+  return journal.flatMap(({ event }) =>
+    event.type === 'node.done' && event.failed === true ? `${event.node} failed without a fault: ${event.left.join('; ')}` : [],
+  );
 }
 
 export function serializeSchedulesSeed(seed: number): string {

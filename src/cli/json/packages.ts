@@ -77,6 +77,7 @@ export const packageSet = named(
     keptBack: [texts, 'The packages with an update that apt does not install.'],
     phased: [optional(texts), 'Those of `keptBack` that are phased updates.'],
     chosen: [optional(texts), 'The packages requested from apt, as `name=version`. It is missing if all are upgraded.'],
+    isPinnedSelection: [flag, 'True if `upgrade: security` has selected the changes, and `pins` limit apt to them in place of `chosen`.'],
     isDowngrade: [flag, 'True if `chosen` names older versions.'],
     skipped: [optional(skippedUpdates), 'The updates that `upgrade: security` leaves out.'],
     pins: [optional(list(withheldVersion)), 'The versions that must not be installed.'],

@@ -31,8 +31,9 @@ export function hasApprovalPin({ pins = [] }: PackageSet): boolean {
  * Lets the package manager install nothing but the set's own changes. That makes `chosen` unnecessary, and apt would fail on a version in
  * it that has left its repository.
  */
-export function pinToOwnChanges({ chosen: _chosen, ...set }: PackageSet): PackageSet {
-  return { ...set, pins: [...(set.pins ?? []), createApprovalPin(set.changes)] };
+export function pinToOwnChanges({ chosen, ...set }: PackageSet): PackageSet {
+  const pins = [...(set.pins ?? []), createApprovalPin(set.changes)];
+  return { ...set, ...(chosen === undefined ? {} : { isPinnedSelection: true }), pins };
 }
 
 /**

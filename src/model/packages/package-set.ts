@@ -46,6 +46,8 @@ export interface PackageSet {
   readonly phased?: readonly string[];
   /** The specific packages requested from apt, as `name=version`. The list is missing if all packages are upgraded. */
   readonly chosen?: readonly string[];
+  /** True if `upgrade: security` has selected the changes, and an approval pin limits apt to them in place of `chosen`. */
+  readonly isPinnedSelection?: true;
   /** True if `chosen` names older versions, to which `proxroll rollback` returns. */
   readonly isDowngrade?: true;
   /** The available updates that are not installed because of the setting `upgrade: security`. The field is missing if there are none. */
@@ -72,6 +74,11 @@ export const emptyPackageSet: PackageSet = { changes: [], removals: [], keptBack
 /** Returns true if apt would not install, upgrade or remove anything. Packages that apt keeps back are ignored. */
 export function isEmptyPackageSet(set: PackageSet): boolean {
   return set.changes.length === 0 && set.removals.length === 0;
+}
+
+/** Returns true if `upgrade: security` has selected the changes. If it has selected none, the set only counts the skipped updates. */
+export function isSecuritySelection({ chosen, isPinnedSelection, skipped }: PackageSet): boolean {
+  return (chosen ?? isPinnedSelection ?? skipped) !== undefined;
 }
 
 export function countSecurityUpdates(set: PackageSet): number {

@@ -9,6 +9,7 @@ import { findUnmatchedSelectors, isProtectionAddedSinceStart, type SelectorUse }
 import { identifyPlannedMachine } from '../../engine/machines/planned-settings.ts';
 import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
+import { isSecuritySelection } from '../../model/packages/package-set.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 
@@ -46,6 +47,6 @@ export function explainOutdatedPlan(
   const { snapshot, upgrade = config.upgrade } = getMachineSettings(config, machine);
   if (snapshot !== false && !steps.some((step) => isStepOfKind(step, 'snapshot')))
     return 'it was planned without the snapshot that the configuration now asks for';
-  const installsEverything = upgrades.some(({ set }) => set !== undefined && set.chosen === undefined);
+  const installsEverything = upgrades.some(({ set }) => set !== undefined && !isSecuritySelection(set));
   return upgrade === 'security' && installsEverything ? 'it was planned with all updates, but upgrade is now set to security' : undefined;
 }
