@@ -169,8 +169,10 @@ export interface CliActions {
   readApprovedPlan(schedule?: string): Promise<StoredPlanApproval | undefined>;
   /** Returns the targets to which the approved plan limits the next scheduled run, if it does. */
   readApprovedTargets(schedule?: string): Promise<readonly string[] | undefined>;
-  /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */
-  approve(digest: string | undefined, reason?: string, schedule?: string): Promise<void>;
+  /** Approves the plan with this digest for the timer. */
+  approve(digest: string, reason?: string, schedule?: string): Promise<void>;
+  /** Withdraws the approval of this schedule, or of all, and returns the schedules that had one. */
+  withdrawApprovals(schedule?: string): Promise<readonly string[]>;
   /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number } | undefined>;
   /** Returns `undefined` if the configuration has no named schedules. */

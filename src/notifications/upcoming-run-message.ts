@@ -12,6 +12,8 @@ import { buildFullAndBriefNotificationFacts, toNotificationFacts, type NameValue
 import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
+import { formatScheduleOption } from '../model/run/run-schedule.ts';
+import { formatReasonSuffix } from '../report/run-report/audit-lines.ts';
 import { groupSimilarFindings } from '../report/plan/findings.ts';
 import { isLimitedByApproval, listUpdatesLeftByApproval } from '../model/plan/left-by-approval.ts';
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
@@ -19,7 +21,7 @@ import { isSecurityUpdate, type WithholdingCause } from '../model/packages/packa
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
-  readonly approval?: { readonly digest: string; readonly by?: string | undefined; readonly atMs: number };
+  readonly approval?: { readonly digest: string; readonly by?: string | undefined; readonly atMs: number; readonly reason?: string };
   /** Describes how this plan differs from the approved one, if the approval does not cover it. */
   readonly difference?: string;
   /** If the approval covers this plan: the plan as the timer will execute it, without the restarts that the approved one lacks. */
@@ -86,9 +88,7 @@ export function buildUpcomingRunNotification(
       blocker.advice,
       ...(isOnlyBlocker
         ? []
-        : [
-            `to see the other problems that block the run, use: proxroll check${plan.schedule === undefined ? '' : ` --schedule ${plan.schedule.name}`}`,
-          ]),
+        : [`to see the other problems that block the run, use: proxroll check${formatScheduleOption(plan.schedule?.name)}`]),
     ]
       .filter((part) => part !== '')
       .join('; ');
@@ -106,7 +106,7 @@ export function buildUpcomingRunNotification(
   const approved =
     approvedPlan === undefined
       ? ''
-      : `approved${approvedPlan.by === undefined ? '' : ` by ${approvedPlan.by}`} on ${formatDateTime(approvedPlan.atMs)}`;
+      : `approved${approvedPlan.by === undefined ? '' : ` by ${approvedPlan.by}`} on ${formatDateTime(approvedPlan.atMs)}${formatReasonSuffix(approvedPlan.reason)}`;
   if (approvedPlan !== undefined && difference === undefined)
     return {
       ...base,
@@ -129,7 +129,7 @@ export function buildUpcomingRunNotification(
 }
 
 function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
-  return ['to approve the current plan', `proxroll approve${schedule === undefined ? '' : ` --schedule ${schedule.name}`}`];
+  return ['to approve the current plan', `proxroll approve${formatScheduleOption(schedule?.name)}`];
 }
 
 /** Names the machines on which the run leaves updates out, because it keeps to the approved versions. */

@@ -10,7 +10,7 @@ import { hasNamedSchedules } from '../../config/schedules.ts';
 import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { readApproval, readApprovedPlan, readApprovedTargets, deleteApproval, saveApproval } from '../../engine/planning/approval.ts';
+import { readApproval, readApprovedPlan, readApprovedTargets, saveApproval, withdrawApprovals } from '../../engine/planning/approval.ts';
 import { fetchPlanChangelogs } from '../../engine/planning/changelogs.ts';
 import {
   readPendingPauseOrCancel,
@@ -151,9 +151,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     readApprovedPlan: (schedule) => readApprovedPlan(store, schedule),
     readApprovedTargets: (schedule) => readApprovedTargets(store, forSchedule(schedule).config),
     approve: (digest, reason, schedule) =>
-      digest === undefined
-        ? deleteApproval(store, schedule)
-        : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }, schedule),
+      saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller, reason }) }, schedule),
+    withdrawApprovals: (schedule) => withdrawApprovals(store, schedule),
     getNextTimerStart: async () => {
       const startsMs = await readNextTimerStart(localShell);
       return startsMs === undefined ? undefined : { startsMs };

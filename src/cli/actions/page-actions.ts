@@ -22,6 +22,7 @@ import { predictWhetherRunMayStart } from '../preview-admission.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { runRehearseCommand } from '../commands/rehearse.ts';
 import { listProblemsIgnoredAfterResume } from '../commands/resume.ts';
+import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun, readRunToResume } from '../unfinished-run.ts';
 
@@ -69,8 +70,9 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return { said: summarizeRehearsalOutcome(report).join('\n') };
     }
     case 'withdraw':
-      await (await session.connectForRecords()).approve(undefined, undefined, action.schedule);
-      return { said: 'The approval was withdrawn' };
+      return {
+        said: describeWithdrawal(await withdrawApproval(await session.connectForRecords(), action.schedule ?? defaultScheduleName)),
+      };
     case 'hold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).hold(undefined, { reason: '' });

@@ -12,8 +12,9 @@ import type { CliSession } from '../session.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { approvalOutput } from '../json/planning.ts';
-import { defaultScheduleName, getScheduleName } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, formatScheduleOption, getScheduleName } from '../../model/run/run-schedule.ts';
 import { findSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
+import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 
 interface ApproveOptions {
@@ -41,18 +42,23 @@ async function approve(
   { schedule, withdraw, reason, yes, json }: ApproveOptions,
 ): Promise<void> {
   if (withdraw && reason !== undefined)
-    throw new CommandRefusedError('--reason applies only to a new approval', '', 'proxroll approve --withdraw');
+    throw new CommandRefusedError(
+      '--reason applies only to a new approval',
+      '',
+      `proxroll approve --withdraw${formatScheduleOption(schedule)}`,
+    );
   session.setRunScope(omitUndefined({ schedule }));
   const config = await session.config();
   const actions = await session.connect();
   if (withdraw) {
-    await withdrawApprovals(actions, config, schedule);
-    if (json) session.printJson(approvalOutput, { approved: false });
-    else session.print('The approval was withdrawn.');
+    const withdrawal = await withdrawApproval(actions, schedule);
+    if (json) session.printJson(approvalOutput, { approved: false, ...withdrawal });
+    // A full stop would look like a part of the advised command.
+    else session.print(`${describeWithdrawal(withdrawal)}${withdrawal.usedByRun === undefined ? '.' : ''}`);
     return;
   }
   if (requestedDigest === undefined && schedule === undefined) getScheduleToApproveFor(config, undefined);
-  const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true));
+  const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true, schedule));
   if (digest === undefined) return;
   const plan = await actions.readSavedPlan(digest);
   if (plan !== undefined && schedule !== undefined && getScheduleName(plan) !== schedule)
@@ -61,7 +67,7 @@ async function approve(
       '',
       `show the plan of that schedule: proxroll plan --schedule ${schedule}`,
     );
-  const { targets, schedule: own } = await approveSavedPlan(actions, digest, config, reason);
+  const { targets, schedule: own } = await approveSavedPlan(actions, digest, config, reason, schedule);
   if (json) session.printJson(approvalOutput, { approved: true, digest });
   else
     session.print(
@@ -71,12 +77,6 @@ async function approve(
     session.printNotice(
       `Scheduled runs currently start without approval. To require approval, add this to the configuration: ${own === undefined ? '' : `schedules.${own.name}.`}timer: approved-plans`,
     );
-}
-
-/** Without a name, no approval is left, so that a script of an earlier release still stops every run that needs one. */
-async function withdrawApprovals(actions: CliActions, config: Config, schedule: string | undefined): Promise<void> {
-  for (const name of schedule === undefined ? [defaultScheduleName, ...Object.keys(config.schedules)] : [schedule])
-    await actions.approve(undefined, undefined, name);
 }
 
 /** @throws CommandRefusedError if the timer has no such schedule, so that it would never run the plan. */
@@ -96,11 +96,17 @@ function getScheduleToApproveFor(config: Config, name: string | undefined): Sche
  *
  * @throws CommandRefusedError if the plan was not made on this node, or if the timer would not keep to its targets.
  */
-export async function approveSavedPlan(actions: CliActions, digest: string, config: Config, reason?: string): Promise<Plan> {
+export async function approveSavedPlan(
+  actions: CliActions,
+  digest: string,
+  config: Config,
+  reason?: string,
+  requestedSchedule?: string,
+): Promise<Plan> {
   const plan = await actions.readSavedPlan(digest);
   if (plan === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
-    throw new CommandRefusedError(what, '', 'show the current plan: proxroll plan');
+    throw new CommandRefusedError(what, '', `show the current plan: proxroll plan${formatScheduleOption(requestedSchedule)}`);
   }
   const schedule = getScheduleToApproveFor(config, plan.schedule?.name);
   if (plan.targets !== undefined && plan.schedule === undefined && !triggerRequiresPlanApproval({ kind: 'timer' }, config))
@@ -114,12 +120,12 @@ export async function approveSavedPlan(actions: CliActions, digest: string, conf
 }
 
 /** Shows the current plan and asks for confirmation. Returns its digest, or `undefined` if nothing was approved. */
-async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<string | undefined> {
+async function showAndConfirmPlan(session: CliSession, yes: boolean, schedule: string | undefined): Promise<string | undefined> {
   if (!yes && !session.environment.interactive)
     throw new CommandRefusedError(
       'nothing was approved: confirmation requires an interactive terminal',
       '',
-      'pass the id that proxroll plan prints (proxroll approve DIGEST), or add --yes',
+      `pass the id that proxroll plan${formatScheduleOption(schedule)} prints (proxroll approve DIGEST), or add --yes`,
     );
   const actions = await session.connect();
   const { findings, plan } = await actions.plan({

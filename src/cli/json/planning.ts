@@ -5,6 +5,7 @@ import type { Plan, SkippedMachine } from '../../model/plan/plan.ts';
 import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
+import type { ApprovalWithdrawal } from '../withdraw-approval.ts';
 import { findingsField } from './findings.ts';
 import { boolean, list, named, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
 import { machineTitle } from './machines.ts';
@@ -96,8 +97,10 @@ export const skipReasonsOutput = named(
 export const approvalOutput = named(
   'Approval',
   'The approval for the next scheduled run.',
-  object<{ readonly approved: boolean; readonly digest?: string }>({
+  object<{ readonly approved: boolean; readonly digest?: string } & Partial<ApprovalWithdrawal>>({
     approved: [boolean, 'False after `--withdraw`.'],
+    withdrawn: [optional(texts), 'With `--withdraw`: the schedules that had an approval. The top-level one is called `default`.'],
+    usedByRun: [optional(text), 'With `--withdraw`: the unfinished run that has already used its approval, and can still continue.'],
     digest: [optional(text), "The approved plan's id."],
   }),
 );

@@ -41,7 +41,7 @@ export async function simulateWithPins(
       return unknownValue(
         except === undefined
           ? `${hostShell.host.name}: without ${culprit.package} ${culprit.version}, apt would remove ${removals.join(', ')}; reject the updates that need this version too, or lift its rejection`
-          : `${hostShell.host.name}: with only the approved versions, apt would remove ${removals.join(', ')}; approve a new plan: proxroll approve`,
+          : `${hostShell.host.name}: with only the approved versions, apt would remove ${removals.join(', ')}; a new plan must be approved`,
       );
     pins = [
       ...pins,

@@ -1,4 +1,5 @@
 /** Runs the stages in order: first planning, then the nodes, then the machines of each later stage. */
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -243,7 +244,11 @@ async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
   const replanned = config.upgrade === 'none' ? [] : later.filter(({ name }) => !listed.has(name));
   const dropped = (plan.machines ?? [])
     .filter(({ stage, node }) => replanned.some(({ name }) => name === stage) && !listed.has(node))
-    .map(({ node }) => ({ subject: node, why: 'it is gone, or no longer selected for patching', remedy: 'proxroll plan' }));
+    .map(({ node }) => ({
+      subject: node,
+      why: 'it is gone, or no longer selected for patching',
+      remedy: `proxroll plan${formatScheduleOption(state.schedule?.name)}`,
+    }));
   const revised = replaceMachinePlans(
     plan,
     { ...fresh, skippedMachines: [...fresh.skippedMachines, ...dropped] },

@@ -7,6 +7,7 @@ import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
 import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
 import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../machines/turn-progress.ts';
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunContext } from '../run-context.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
@@ -31,12 +32,13 @@ function describeInterruptedNode(node: string, state: RunState): readonly string
     return stepState && getEffectiveStepStatus(stepState);
   };
   const reboot = getStatus('reboot');
+  const runAgain = `proxroll run${formatScheduleOption(state.schedule?.name)}`;
   if (getStatus('upgrade') === 'in-flight' || getInstalledPackages(node, state).extent === 'part')
     return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
-  if (reboot === 'in-flight') return ['its reboot was not completed; next: check the node, then: proxroll run'];
+  if (reboot === 'in-flight') return [`its reboot was not completed; next: check the node, then: ${runAgain}`];
   if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
   if (getStatus('upgrade') !== 'done') return [];
-  if (reboot === 'waiting') return ['upgraded, but not rebooted; next: proxroll run'];
+  if (reboot === 'waiting') return [`upgraded, but not rebooted; next: ${runAgain}`];
   const isVerified = waves.some(({ wave }) => wave === `after:${node}`) && (getStatus('rejoin') ?? 'done') === 'done';
   return isVerified ? [] : ['upgraded, but not verified; next: proxroll check'];
 }

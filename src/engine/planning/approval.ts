@@ -8,7 +8,7 @@ import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import type { Config } from '../../config/schema.ts';
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
 import { getApprovalPath, readApprovalFile } from './approval-file.ts';
 
 export type PlanApproval = ApprovalRecord;
@@ -53,6 +53,20 @@ export async function readApprovedTargets(
 ): Promise<readonly string[] | undefined> {
   if (config.runSchedule !== undefined) return undefined;
   return triggerRequiresPlanApproval({ kind: 'timer' }, config) ? (await readApprovedPlan(store))?.plan?.targets?.requested : undefined;
+}
+
+/**
+ * Deletes the approval of one schedule, or of all. That includes schedules that are not configured now, because they may come back.
+ *
+ * @returns The schedules that had an approval.
+ */
+export async function withdrawApprovals(store: StateStore, schedule?: string): Promise<readonly string[]> {
+  const withdrawn: string[] = [];
+  for (const name of schedule === undefined ? await listStoredScheduleNames(store) : [schedule]) {
+    if ((await readApprovalFile(store, name)) !== undefined) withdrawn.push(name);
+    await deleteApproval(store, name);
+  }
+  return withdrawn;
 }
 
 /** Deletes the stored plan approval. An approval given after `usedAtMs` is kept, because it is meant for the next run. */

@@ -93,5 +93,6 @@ export async function warnOfUnavailableSecurityUpdatesOn(
     .map(({ name, to }) => `${name} ${to}`);
   const headline = `an approved security update can no longer be installed: ${formatShortList(names)}`;
   if (names.length === 0 || context.state().warnings.some((old) => old.subject === subject && old.headline === headline)) return;
-  await context.record({ type: 'warned', subject, headline, advice: withholdingTexts.unavailable.remedy });
+  const advice = withholdingTexts.unavailable.describeRemedy(context.state().schedule?.name);
+  await context.record({ type: 'warned', subject, headline, advice });
 }

@@ -1,5 +1,6 @@
 /** Words for rejections and withheld updates that several outputs share. */
 import { formatSkippedUpdates } from '../cves/security-selection.ts';
+import { formatScheduleOption } from '../run/run-schedule.ts';
 import { formatShortList, pluralize } from '../text/format.ts';
 import { isSecurityUpdate, type PackageSet, type WithheldUpdate, type WithholdingCause } from './package-set.ts';
 import { rejectionsPath } from './rejection.ts';
@@ -7,15 +8,27 @@ import { describeKernelSeriesChange } from '../cluster/kernel-waits.ts';
 
 export const damagedRejectionsAdvice = `repair ${rejectionsPath}, or delete it and reject the versions again with proxroll reject`;
 
-const approvalRemedy = 'to install the current versions, approve a new plan: proxroll approve';
+interface WithholdingText {
+  readonly label: string;
+  /** Says what the user does to get the update anyway, in a run of this schedule. */
+  readonly describeRemedy: (schedule: string | undefined) => string;
+}
 
-/** How each cause is named, and what the user does to get the update anyway. */
-export const withholdingTexts: Readonly<Record<WithholdingCause, { readonly label: string; readonly remedy: string }>> = {
-  rejected: { label: 'rejected', remedy: 'to see the rejections and lift one: proxroll reject' },
-  'kernel-series': { label: 'new kernel series', remedy: 'to change the series now: proxroll run' },
-  'lead-node': { label: 'waits for the lead node', remedy: 'to install the kernel without waiting: proxroll run --now' },
-  'not-approved': { label: 'not approved', remedy: approvalRemedy },
-  unavailable: { label: 'approved, but no longer available', remedy: approvalRemedy },
+const adviseNewApproval = (schedule: string | undefined): string =>
+  `to install the current versions, approve a new plan: proxroll approve${formatScheduleOption(schedule)}`;
+
+export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText>> = {
+  rejected: { label: 'rejected', describeRemedy: () => 'to see the rejections and lift one: proxroll reject' },
+  'kernel-series': {
+    label: 'new kernel series',
+    describeRemedy: (schedule) => `to change the series now: proxroll run${formatScheduleOption(schedule)}`,
+  },
+  'lead-node': {
+    label: 'waits for the lead node',
+    describeRemedy: (schedule) => `to install the kernel without waiting: proxroll run --now${formatScheduleOption(schedule)}`,
+  },
+  'not-approved': { label: 'not approved', describeRemedy: adviseNewApproval },
+  unavailable: { label: 'approved, but no longer available', describeRemedy: adviseNewApproval },
 };
 
 /** Returns a phrase such as `rejected: breaks passthrough`, for one update. */

@@ -227,14 +227,14 @@ export function isSkippedAsUpToDate({ why, upToDate }: SkipReason): boolean {
 }
 
 /** Returns the reason for skipping a machine on which the run would install nothing. A machine with skipped updates is not up to date. */
-export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade'): SkipReason {
+export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', schedule?: RunSchedule): SkipReason {
   const { skipped, withheld = [] } = set;
   const leftOut = listLeftOutUpdates(set);
   if (leftOut.length === 0) return noUpdatesSkipReason;
   const remedies = [
     ...(skipped?.unread === undefined ? [] : ['to read the changelogs again: proxroll updates --refresh']),
     ...(skipped === undefined ? [] : [`to install skipped updates, add them to upgrade_also or set ${upgradeKey}: full`]),
-    ...new Set(withheld.map(({ cause }) => withholdingTexts[cause].remedy)),
+    ...new Set(withheld.map(({ cause }) => withholdingTexts[cause].describeRemedy(schedule?.name))),
   ];
   const leftByApproval = withheld.filter(isLeftOutByApproval);
   return {

@@ -23,6 +23,11 @@ export function getScheduleName({ schedule }: { readonly schedule?: RunSchedule 
   return schedule?.name ?? defaultScheduleName;
 }
 
+/** Returns the option that selects a schedule in an advised command, with a leading space. The default schedule needs none. */
+export function formatScheduleOption(name = defaultScheduleName): string {
+  return name === defaultScheduleName ? '' : ` --schedule ${name}`;
+}
+
 /** Returns a phrase such as `nightly (upgrade: security, reboot: never)`. */
 export function describeRunSchedule({ name, stages, upgrade, reboot }: RunSchedule): string {
   const settings = Object.entries({ stages: stages?.join(' and '), upgrade, reboot }).flatMap(([key, value]) =>

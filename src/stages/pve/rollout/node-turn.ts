@@ -1,4 +1,5 @@
 /** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
+import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
 import { listRejectedInstallNotes } from '../../../engine/machines/remaining-work.ts';
 import { isSkippedAsUpToDate } from '../../../model/plan/plan.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
@@ -140,7 +141,8 @@ function describeNewerUpdates(node: string, context: RunContext): readonly strin
   const unapproved = withheld.filter((update) => update.cause === 'not-approved' && !reported.includes(getPackageSpec(update)));
   const names = [...changes, ...unapproved].map(({ name }) => name);
   if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
-  return [`updates have appeared since its upgrade (${formatShortList(names)}); next: proxroll run`];
+  const runAgain = `proxroll run${formatScheduleOption(context.state().schedule?.name)}`;
+  return [`updates have appeared since its upgrade (${formatShortList(names)}); next: ${runAgain}`];
 }
 
 /** If slow work outlasts the time that the maintenance window can spare, the run continues in the next window instead of needing a person. */

@@ -5,12 +5,14 @@ import { describeKernelSeriesChange, listPendingKernels, type LeadNodeTrial } fr
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
+import { withholdingTexts } from '../../../../model/packages/rejection-text.ts';
+import { formatScheduleOption } from '../../../../model/run/run-schedule.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatDays, formatShortList, pluralize } from '../../../../model/text/format.ts';
 import type { FindingWithoutCheckName, PreflightCheck } from '../check-context.ts';
 import { isNodeExcluded, isNodeNeverRebooted, locateNodeSetting } from '../../../../config/node-settings.ts';
 
-export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, scope }) =>
+export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scope }) =>
   hosts.flatMap(({ node, facts }): readonly FindingWithoutCheckName[] => {
     const set = valueOrDefault(facts.pending, emptyPackageSet);
     if (set.kernelSeries === undefined || scope.when !== 'start') return [];
@@ -27,7 +29,7 @@ export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, scope }) =>
         subject: node,
         headline: `${node} ${describeKernelSeriesChange(set)}`,
         evidence: [...describeRisks(node, facts, cluster), ...timer].join('; '),
-        advice: `read the known issues of the new series and keep console access ready${decision === 'wait' ? '; to change now: proxroll run' : ''}`,
+        advice: `read the known issues of the new series and keep console access ready${decision === 'wait' ? `; to change now: proxroll run${formatScheduleOption(config.runSchedule?.name)}` : ''}`,
       },
     ];
   });
@@ -51,14 +53,13 @@ function hasPassedThroughDevice({ config, kind }: GuestFacts): boolean {
   return kind === 'lxc' ? needs.some(({ path }) => path.startsWith('/dev/')) : pinnedBy.some((key) => /^(?:hostpci|usb)\d+$/.test(key));
 }
 
-const skipAdvice = 'to install the kernel without waiting: proxroll run --now';
-
 export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope }) => {
   const { leadNodeTrial: trial, kernelDecisions } = cluster;
   const lead = cluster.nodes.find(({ name }) => name === kernelDecisions?.lead?.node);
   // A name that does not exist is reported by the check of the configuration's names.
   if (trial === undefined || lead === undefined || hosts.length === 0 || scope.when !== 'start') return [];
   const subject = lead.name;
+  const skipAdvice = withholdingTexts['lead-node'].describeRemedy(config.runSchedule?.name);
   if (trial.state === 'unknown')
     return {
       severity: 'warning',

@@ -1,0 +1,32 @@
+/** Withdraws approvals for the command line and the web UI, and says what that has achieved. */
+import { isRunOver } from '../engine/journal/run-state.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { defaultScheduleName, getScheduleName } from '../model/run/run-schedule.ts';
+import { formatScheduleNames } from '../model/run/schedule-status.ts';
+import type { CliActions } from './interfaces.ts';
+
+export interface ApprovalWithdrawal {
+  /** The schedules that had an approval. */
+  readonly withdrawn: readonly string[];
+  /** The unfinished run that has already used its approval. A withdrawal does not stop it. */
+  readonly usedByRun?: string;
+}
+
+/** Without a name, no approval is left, so that a script of an earlier release still stops every run that needs one. */
+export async function withdrawApproval(actions: CliActions, schedule: string | undefined): Promise<ApprovalWithdrawal> {
+  const withdrawn = await actions.withdrawApprovals(schedule);
+  const approvedRun = (await actions.readRuns())
+    .flatMap((run) => (run.kind === 'read' && !isRunOver(run.state) ? run.state : []))
+    .filter((state) => schedule === undefined || getScheduleName(state) === schedule)
+    // The journals of 0.5.0 and earlier have only the digest of the timer's approval.
+    .find(({ approval, trigger, approved }) => approval !== undefined || (trigger === 'timer' && approved !== undefined));
+  return { withdrawn, ...omitUndefined({ usedByRun: approvedRun?.run }) };
+}
+
+export function describeWithdrawal({ withdrawn, usedByRun }: ApprovalWithdrawal): string {
+  const names = withdrawn.some((name) => name !== defaultScheduleName) ? ` for ${formatScheduleNames(withdrawn)}` : '';
+  const result = withdrawn.length === 0 ? 'There was no approval to withdraw' : `The approval was withdrawn${names}`;
+  return usedByRun === undefined
+    ? result
+    : `${result}. Run ${usedByRun} has already used its approval and can still continue. To end it: proxroll cancel`;
+}
