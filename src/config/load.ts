@@ -3,6 +3,7 @@ import { Scalar, visit, type Document } from 'yaml';
 import { getValueAtPath } from './schema-keys.ts';
 import { coerceConfigValues } from './parsing/coerce-values.ts';
 import { mergeRepeatedSections } from './parsing/merge-sections.ts';
+import { listReservedKeyPaths, reservedKeyMessage } from './parsing/reserved-keys.ts';
 import { configSourceKey, defaultConfigFile } from './source.ts';
 import { maxListedProblems, describeSchemaIssues, schemaParseOptions } from './parsing/schema-problems.ts';
 import { findWrittenPath, translateOldSpellings } from './old-spellings/translate.ts';
@@ -68,7 +69,9 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
   // A YAML file that is empty or contains only comments has no value, so it is treated as an empty configuration.
   const value = coerceConfigValues(rawValue ?? {});
   const parsed = configSchema.safeParse(value, schemaParseOptions);
-  if (parsed.success && yaml.problems.length === 0) {
+  const reservedKeys = listReservedKeyPaths(value).map((path) => ({ ...findPosition(path, 'key'), what: reservedKeyMessage }));
+  const textProblems = [...yaml.problems, ...reservedKeys];
+  if (parsed.success && textProblems.length === 0) {
     const { origins } = translateOldSpellings(value);
     // An entry such as `nodes.pve3` may exist only because an old key sets something in it.
     const findOriginBelow = (path: readonly string[]) =>
@@ -86,9 +89,9 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
     ...findPosition(path, at),
     what,
   }));
-  const reported = new Set(yaml.problems.map(({ line, column }) => `${line}:${column}`));
+  const reported = new Set(textProblems.map(({ line, column }) => `${line}:${column}`));
   const isReported = ({ line, column }: YamlProblem): boolean => reported.has(`${line}:${column}`);
-  return { problems: sortAndLimitProblems([...yaml.problems, ...schemaProblems.filter((problem) => !isReported(problem))], file) };
+  return { problems: sortAndLimitProblems([...textProblems, ...schemaProblems.filter((problem) => !isReported(problem))], file) };
 }
 
 /**

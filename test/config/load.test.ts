@@ -427,3 +427,20 @@ test('reports conflicting tags with both lines', () => {
     'guests.policy.tag:web (/c.yaml:3) is migrate and guests.policy.tag:db (/c.yaml:4) is shutdown',
   );
 });
+
+for (const [text, line] of [
+  ['schedules:\n  __proto__: { schedule: daily 04:00, targets: web }', 2],
+  ['schedules:\n  - { name: __proto__, schedule: daily 04:00 }', 2],
+  ['hooks:\n  __proto__: { for: nodes, before: /bin/true }', 2],
+  ['receivers:\n  __proto__: { kind: mail, to: [root] }', 2],
+  ['machines:\n  __proto__: { kind: linux, host: nas }', 2],
+  ['machines:\n  - { name: __proto__, kind: linux, host: nas }', 2],
+  ['nodes:\n  "__proto__": { reboot: never }', 2],
+  ['guests:\n  policy:\n    __proto__: block', 3],
+  ['guests:\n  patch:\n    all: true\n    __proto__: false', 4],
+  ['exporters:\n  __proto__: { on: [pve1] }', 2],
+  ['limits:\n  __proto__: 1', 2],
+] as const)
+  test(`reports the name __proto__ instead of dropping it: ${JSON.stringify(text)}`, () => {
+    assert.match(problems(text).join('\n'), new RegExp(`^/c\\.yaml:${line}:\\d+: .*__proto__`, 'm'));
+  });
