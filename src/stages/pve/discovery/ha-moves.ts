@@ -56,10 +56,15 @@ export function listGuestsOfHaMaintenance(node: string, run: RunState, cluster: 
 export function listNewHaMoves(run: RunState, cluster: ClusterState): readonly RunEvent[] {
   const turn = findOpenHaMaintenanceTurn(run)?.node;
   if (turn === undefined) return [];
-  return listGuestsOfHaMaintenance(turn, run, cluster).flatMap((guest): readonly RunEvent[] => {
+  // A move that the HA manager has begun goes on after the run has told it to ignore the guest.
+  const ignoredVmids = run.temporaryChanges.flatMap((change) =>
+    change.kind === 'ha-stopped' && change.keepsRunning === true && change.home === turn ? [change.vmid] : [],
+  );
+  const ignored = ignoredVmids.length === 0 ? [] : valueOrDefault(cluster.guests, []).filter(({ vmid }) => ignoredVmids.includes(vmid));
+  return [...new Set([...listGuestsOfHaMaintenance(turn, run, cluster), ...ignored])].flatMap((guest): readonly RunEvent[] => {
     const { vmid, kind, node: to, ha } = guest;
     const from = getHaLocation(run, vmid, turn);
-    const restart = kind === 'lxc' && ha?.requested === 'started' ? { restarted: true as const } : {};
+    const restart = kind === 'lxc' && (ha?.requested === 'started' || ignoredVmids.includes(vmid)) ? { restarted: true as const } : {};
     return from === to ? [] : [{ type: 'ha.moved', vmid, kind, title: formatGuestTitle(guest), turn, from, to, ...restart }];
   });
 }
