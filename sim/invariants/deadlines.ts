@@ -53,7 +53,11 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
       ({ event, atMs: clearedMs }) =>
         clearedMs <= atMs && event.type === 'warned' && event.subject === planned.node && event.takesBack?.includes('a canary') === true,
     );
-    const restarts = planned.kind === 'reboot' ? osdStarts : planned.kind === 'canary' ? unlocks : [];
+    // The guests that need a storage server are started by one step for each of their nodes.
+    const guestStarts = journal.filter(
+      ({ event, atMs: doneMs }) => doneMs <= atMs && event.type === 'step.done' && /^put-back\/.*\/return$/.test(event.step),
+    );
+    const restarts = { reboot: osdStarts, canary: unlocks, 'machines:start-guests': guestStarts }[planned.kind as string] ?? [];
     const sinceMs = Math.max(openedMs, ...restarts.map((entry) => entry.atMs));
     const rejoins = facts.filter((fact) => fact.event.type === 'node.rejoined' && fact.atMs >= sinceMs && fact.atMs <= atMs).length;
     const allowedMs =
