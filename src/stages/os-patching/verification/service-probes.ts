@@ -5,7 +5,9 @@ import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
+import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
+import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
+import type { MachineHealthBaseline } from './recorded-baseline.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from '../../../engine/safety/service-probes.ts';
 
@@ -38,7 +40,7 @@ export function getConfiguredServiceChecks(step: MachineStep, context: RunContex
 }
 
 /**
- * Checks whether the other name servers that the local node uses are responding. While this DNS server restarts, its clients, including apt
+ * Checks whether the DNS servers that this run has patched, and the other name servers of the local node, are responding. While this DNS server restarts, its clients, including apt
  * in every guest, need another working name server.
  *
  * @param addresses The addresses of the DNS server that is about to be patched.
@@ -47,7 +49,23 @@ export async function readAlternativeDnsServers(
   addresses: readonly string[],
   context: RunContext,
 ): Promise<QueryResult<MachineDependency>> {
-  const others = (await runQuery(getLocalShell(context), nameServersQuery)).filter((address) => !addresses.includes(address));
-  const peers = others.map(async (address) => ({ address, answers: await isDnsServerResponding(address, 'udp', context.runtime.ports) }));
-  return knownValue({ kind: 'dns', peers: await Promise.all(peers) });
+  const probe = (servers: readonly string[]) =>
+    Promise.all(
+      servers
+        .filter((address) => !addresses.includes(address))
+        .map(async (address) => ({ address, answers: await isDnsServerResponding(address, 'udp', context.runtime.ports) })),
+    );
+  // The clients of two DNS servers may know no others, even if the node does.
+  const patched = await probe(listDnsServersSeenInRun(context.state()));
+  if (patched.length > 0 && !patched.some(({ answers }) => answers)) return knownValue({ kind: 'dns', peers: patched });
+  return knownValue({ kind: 'dns', peers: await probe(await runQuery(getLocalShell(context), nameServersQuery)) });
+}
+
+/** Lists the addresses of the machines that answered DNS queries when their turn in this run began. */
+function listDnsServersSeenInRun(run: RunState): readonly string[] {
+  return [...run.steps.values()].flatMap(({ step }) => {
+    if (getStepKindWithoutStage(step.kind) !== 'look') return [];
+    const { ports = [], answers = [], addresses = [] } = (getStepRecoveryData(run, step.id) ?? {}) as MachineHealthBaseline;
+    return listDnsProbes(ports).some((probe) => answers.includes(probe)) ? addresses.slice(0, 1) : [];
+  });
 }
