@@ -42,18 +42,25 @@ interface RootHelperPorts {
 }
 
 export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
-  let cached: { readonly askedMs: number; readonly facts?: WebUiRootOnlyData } | undefined;
+  let cached: { readonly askedMs: number; readonly askedAtMs: number; readonly facts?: WebUiRootOnlyData } | undefined;
   let background: BackgroundRequest | undefined;
   let rehearsal: NodeFailureSimulationStatus | undefined;
 
   const refreshFacts = async (ticket: string, from: string): Promise<void> => {
-    const current = { askedMs: clock.elapsed(), ...omitUndefined({ facts: cached?.facts }) };
+    const current = { askedMs: clock.elapsed(), askedAtMs: clock.now(), ...omitUndefined({ facts: cached?.facts }) };
     cached = current;
     const result = await sendAction({ ticket, from, wish: { wish: 'facts' } });
     if (cached === current && 'facts' in result) cached = { ...current, facts: result.facts };
   };
 
   const expireFacts = (): void => void (cached &&= { ...cached, askedMs: -Infinity });
+
+  /** A start that was refused leaves no journal, so only its time shows that the facts have changed. */
+  const hasStartPassedSince = (askedAtMs: number, facts: WebUiRootOnlyData | undefined): boolean =>
+    [facts, ...(facts?.schedules ?? [])].some((timer) => {
+      const startMs = timer?.nextRunAtMs ?? Infinity;
+      return askedAtMs < startMs && startMs <= clock.now();
+    });
 
   const waitBriefly = async <T>(pending: Promise<T>): Promise<T | undefined> => {
     const answered = new AbortController();
@@ -109,7 +116,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       return !('isApprovalNeeded' in result) || result.isApprovalNeeded;
     },
     getFacts: (ticket, from, maxAgeMs = factsTtlMs) => {
-      if (cached === undefined || clock.elapsed() - cached.askedMs >= maxAgeMs) void refreshFacts(ticket, from);
+      if (cached === undefined || clock.elapsed() - cached.askedMs >= maxAgeMs || hasStartPassedSince(cached.askedAtMs, cached.facts))
+        void refreshFacts(ticket, from);
       return cached?.facts;
     },
     perform: async (request, account) => {

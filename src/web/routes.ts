@@ -261,8 +261,10 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const stored = await readWebUiStoredData(store, latest?.stored);
     const isServiceActive = await dependencies.isServiceActive();
     // When the proxroll service starts or stops, the next scheduled start, the plan approval and the last refused start can change, so the
-    // cached values are expired.
-    if (latest !== undefined && latest.isServiceActive !== isServiceActive) root.expireFacts();
+    // cached values are expired. If no page was open meanwhile, only the journal shows that the service has run.
+    const [before, now] = [latest?.stored.run?.state, stored.run?.state];
+    const hasRunMoved = before?.run !== now?.run || before?.phase !== now?.phase || before?.pauses.length !== now?.pauses.length;
+    if (latest !== undefined && (latest.isServiceActive !== isServiceActive || hasRunMoved)) root.expireFacts();
     return (latest = { nowMs: clock.now(), serverStartedAtMs, stored, isServiceActive });
   }
 
