@@ -184,6 +184,8 @@ export interface MachinePatchStage {
   locateMachine?(step: MachineStep, context: RunContext): Promise<void>;
   /** Returns whether and why the step's machine needs a restart after its upgrade. */
   readRestartNeed?(step: MachineStep, context: RunContext): Promise<RestartNeed>;
+  /** Returns true if the step's machine has been restarted since its turn began, for example by its node's reboot. */
+  hasRestartedDuringTurn?(step: MachineStep, context: RunContext): Promise<boolean>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(
     step: MachineStep,

@@ -51,6 +51,9 @@ export function formatStageRestartCommand(stage: string): string {
   return `proxroll run --reboot-only --stage ${stage}`;
 }
 
+/** The reason that plans store for a restart which nothing but the configuration asks for. */
+export const rebootAlwaysReason = 'reboot: always';
+
 /** Returns the advice for a guest or machine that proxroll may not restart. */
 export function formatManualRestartAdvice(
   machine: string,

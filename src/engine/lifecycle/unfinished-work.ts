@@ -1,6 +1,7 @@
 /** Describes the state in which a cancelled run leaves the nodes and machines that it has worked on. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
+import { rebootAlwaysReason } from '../../model/restart-need.ts';
 import { listRemainingMachineWork, type UnfinishedMachine } from '../../model/run/event.ts';
 import { getInstalledPackages } from '../journal/machine-changes.ts';
 import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
@@ -38,7 +39,10 @@ function describeInterruptedNode(node: string, state: RunState): readonly string
   if (reboot === 'in-flight') return [`its reboot was not completed; next: check the node, then: ${runAgain}`];
   if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
   if (getStatus('upgrade') !== 'done') return [];
-  if (reboot === 'waiting') return [`upgraded, but not rebooted; next: ${runAgain}`];
+  // An ordinary run would find no reason to reboot a node that has nothing left to install.
+  const isOnlyRequested = state.plan?.nodePlans.some((plan) => plan.node === node && plan.rebootReasons.includes(rebootAlwaysReason));
+  if (reboot === 'waiting')
+    return [`upgraded, but not rebooted; next: ${isOnlyRequested === true ? `proxroll run --reboot-only ${node}` : runAgain}`];
   const isVerified = waves.some(({ wave }) => wave === `after:${node}`) && (getStatus('rejoin') ?? 'done') === 'done';
   return isVerified ? [] : ['upgraded, but not verified; next: proxroll check'];
 }

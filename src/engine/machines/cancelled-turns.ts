@@ -9,7 +9,7 @@ import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { CancelRequestedError, ignoringControlRequests } from '../lifecycle/control-requests.ts';
 import type { RunContext } from '../run-context.ts';
 import { findStepHandler } from '../steps/step-limits.ts';
-import { listPendingRestartNotes } from './late-restart.ts';
+import { listOmittedRestartNotes, listPendingRestartNotes } from './late-restart.ts';
 import { hasUpdateCommandFailed } from './remaining-work.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
@@ -117,8 +117,12 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
 export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan, context: RunContext): Promise<readonly string[]> {
   const steps = listTurnSteps(machinePlan.node, context.state());
   const stage = steps[0] && findStage(steps[0], context);
-  const wasRestarted = steps.some((step) => isRestartStep(step) && getStepStatus(step, context.state()) === 'done');
-  return stage === undefined || wasRestarted ? [] : listPendingRestartNotes(machinePlan, stage, context);
+  const restart = steps.find(isRestartStep);
+  if (stage === undefined || (restart !== undefined && getStepStatus(restart, context.state()) === 'done')) return [];
+  const due = await listPendingRestartNotes(machinePlan, stage, context);
+  // Without a completed upgrade there is nothing to restart for, and the next run plans both again.
+  const wasUpgraded = steps.some((step) => isUpgradeStep(step) && getStepStatus(step, context.state()) === 'done');
+  return due.length > 0 || restart === undefined || !wasUpgraded ? due : listOmittedRestartNotes(restart, stage, context);
 }
 
 function isStoppedByRun(machine: string, context: RunContext): boolean {

@@ -7,6 +7,7 @@ import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import { admitLateRestart } from '../../gates/plan-revision.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
 import { formatManualRestartAdvice, formatStageRestartCommand, type RestartNeed } from '../../model/restart-need.ts';
 import { getAdmittedPlan } from '../planning/admit-revision.ts';
 import type { RunContext } from '../run-context.ts';
@@ -72,6 +73,25 @@ export async function listPendingRestartNotes(
   return [`a restart is due (${reasons.join('; ')})${obstacle}; next: ${formatRestartAdvice(machinePlan, context)}`];
 }
 
+/**
+ * Returns a note if a planned restart has not happened although the machine asks for none, as with `reboot: always`. No later run would
+ * make up for it, so the advice is a manual restart.
+ */
+export async function listOmittedRestartNotes(
+  restart: MachineStep,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<readonly string[]> {
+  const { node, why } = restart;
+  if (stage.hasRestartedDuringTurn === undefined) return [];
+  const hasRestarted = await runOrReturnSkipReason(node, context.runtime, () => stage.hasRestartedDuringTurn?.(restart, context));
+  if (hasRestarted === true) return [];
+  const advice = formatAdviceToRestartByHand(node, context);
+  return typeof hasRestarted === 'object'
+    ? [`cannot determine whether it got its planned restart (${why}): ${hasRestarted.why}; next: ${advice}`]
+    : [`its planned restart was left out (${why}); next: ${advice}`];
+}
+
 /** Returns true if only the admission gate keeps the machine from being restarted. */
 function isRestartUnannounced(machinePlan: MachinePlan, context: RunContext): boolean {
   const isAllowed = machinePlan.lateRestart !== undefined && !isRestartForbidden(machinePlan, context);
@@ -95,6 +115,10 @@ function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): str
   const { node, stage, steps, lateRestart } = machinePlan;
   if ((lateRestart !== undefined || steps.some(isRestartStep)) && !isRestartForbidden(machinePlan, context))
     return formatStageRestartCommand(stage);
+  return formatAdviceToRestartByHand(node, context);
+}
+
+function formatAdviceToRestartByHand(node: string, context: RunContext): string {
   const { through } = context.hosts.get(node);
   return formatManualRestartAdvice(node, through && { ...through, node: through.node.name });
 }

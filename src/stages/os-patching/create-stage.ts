@@ -24,7 +24,7 @@ import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from '.
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependents.ts';
 import { skipGuestsOnFullPools } from './pool-check.ts';
 import { findDependencyObstacle } from './dependency-obstacles.ts';
-import { readRestartNeed } from './restart-due.ts';
+import { hasRestartedDuringTurn, readRestartNeed } from './restart-due.ts';
 import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
@@ -173,6 +173,7 @@ export function createOsPatchingStage(
     afterFailure: describeKeptGuestSnapshot,
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
+    hasRestartedDuringTurn,
     admitResumedTurn: admitPackagesAfterPause,
   };
 }

@@ -9,7 +9,7 @@ import { describeRebootFlag } from '../../model/cluster/boot.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import { formatManualRestartAdvice } from '../../model/restart-need.ts';
+import { rebootAlwaysReason, formatManualRestartAdvice } from '../../model/restart-need.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
@@ -179,7 +179,7 @@ export function planMachinePatching(
   const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
   const required = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
   const isRequested = settings.reboot === 'always' && changesSoftware && required.length === 0;
-  const due = isRequested && !isHaManagedContainer(machine) ? ['reboot: always'] : required;
+  const due = isRequested && !isHaManagedContainer(machine) ? [rebootAlwaysReason] : required;
   const isLeftToHa = isHaManagedContainer(machine) && due.length > 0;
   const skipsRestart = isLeftToHa || settings.reboot === 'never';
   const reasons = skipsRestart ? [] : due;

@@ -8,8 +8,8 @@ import {
   listPackagesRequiringReboot,
   uptimeQuery,
 } from '../../clients/linux/host.ts';
-import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
-import { runQueries } from '../../clients/core/query.ts';
+import { bootIdAndPid1StartTimeQuery, kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
+import { runQueries, runQuery } from '../../clients/core/query.ts';
 import { readUnusedSecurityFixes } from '../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../model/cves/security-fixes.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
@@ -21,7 +21,7 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
-import { refreshMachineConnectionTarget } from './steps/define-step.ts';
+import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
 
@@ -62,6 +62,12 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
     reasons: unwrapQueryResultOrThrow(listRestartReasons(systemReasons, named)),
     isDeferred: isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config),
   };
+}
+
+/** @throws UnreadableStateError, ShellError */
+export async function hasRestartedDuringTurn(step: MachineStep, context: RunContext): Promise<boolean> {
+  const before = getListRecordedBeforePatching(step, 'start', context)?.[0];
+  return before !== undefined && before !== (await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery));
 }
 
 async function readDpkgFacts(hostShell: HostShell) {

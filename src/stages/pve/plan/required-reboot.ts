@@ -4,7 +4,7 @@ import { getNodeSettings, isRebootOnlyConfig } from '../../../config/node-settin
 import type { Config } from '../../../config/schema.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
-import { isRestartOnlyForFixes } from '../../../model/restart-need.ts';
+import { rebootAlwaysReason, isRestartOnlyForFixes } from '../../../model/restart-need.ts';
 import { listCurrentRebootReasons, predictRebootReasons } from './reboot-reasons.ts';
 
 /** Returns whether the node is certain to need a reboot. It is not if its only reason is a pending security fix. */
@@ -25,5 +25,5 @@ export function applyRebootAlways(name: string, reasons: readonly string[], set:
   const isWanted = reboot === 'always' || (reboot === 'never' && isRebootOnlyConfig(config));
   if (reasons.length > 0 || !isWanted) return reasons;
   if (upgrade === 'none') return ['a reboot was requested'];
-  return isEmptyPackageSet(set) ? [] : ['reboot: always'];
+  return isEmptyPackageSet(set) ? [] : [rebootAlwaysReason];
 }
