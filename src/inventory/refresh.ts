@@ -17,6 +17,7 @@ import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
+import { listUpgradingSchedules } from '../engine/schedules/schedule-scope.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
 import { addDrainToRow, findNodeInMaintenance } from './drained-node.ts';
 import { addWorseningToRow, listNodeVerdicts } from './worsened-nodes.ts';
@@ -85,7 +86,15 @@ export async function collectInventory(
       ? []
       : [...previousRows.values()].flatMap((row) => (row.kind === 'guest' ? { ...row, readError: guestListError } : []));
   const watched = listNodeVerdicts(cluster, runtime.config);
-  const rows = [...inspected.map(({ row }) => addWorseningToRow(row, watched)), ...unlistedGuests];
+  const schedules = listUpgradingSchedules(runtime.config, cluster);
+  const addSchedules = (row: InventoryRow): InventoryRow => {
+    if (schedules === undefined || !row.enrolled) return row;
+    const including = schedules.filter(({ nodes, includesMachine }) =>
+      row.kind === 'node' ? nodes.includes(row.name) : includesMachine(getInventoryRowStage(row, runtime), row.title),
+    );
+    return { ...row, schedules: including.map(({ name }) => name) };
+  };
+  const rows = [...inspected.map(({ row }) => addSchedules(addWorseningToRow(row, watched))), ...unlistedGuests];
   const nowMs = clock.now();
   return {
     inventory: {

@@ -29,7 +29,7 @@ import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import type { MetricsHistory } from '../engine/journal/metrics-history.ts';
 import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
 import type { Config } from '../config/schema.ts';
-import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
+import { listUpgradingSchedules, resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { isRestartOnlyForFixes } from '../model/restart-need.ts';
 import { listAllRebootReasons, listCurrentRebootReasons, listNonKernelRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
@@ -96,10 +96,8 @@ export function addSchedulesToMetricsHistory(
 
 /** Returns `undefined` without named schedules. */
 export function areAllNodesScheduled(config: Config, cluster: ClusterState): boolean | undefined {
-  if (!hasNamedSchedules(config)) return undefined;
-  const upgrading = listSchedules(config).filter((schedule) => schedule.config.upgrade !== 'none');
-  const scheduled = upgrading.flatMap((schedule) => resolveScheduleScope(schedule, cluster).nodes);
-  return cluster.nodes.every(({ name }) => scheduled.includes(name));
+  const scheduled = listUpgradingSchedules(config, cluster)?.flatMap(({ nodes }) => nodes);
+  return scheduled && cluster.nodes.every(({ name }) => scheduled.includes(name));
 }
 
 /** Records when the node's oldest pending security fix was published. */

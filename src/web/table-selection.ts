@@ -1,4 +1,5 @@
 /** Searches, filters, sorts and pages the machine table. The selection is part of the page's address, so it can be bookmarked. */
+import { isUnscheduled } from '../model/inventory/inventory.ts';
 import { z } from 'zod';
 import { parseCveId } from '../model/cves/cve-id.ts';
 import { updateStatuses, type AssessedRow } from '../model/inventory/status.ts';
@@ -29,7 +30,7 @@ const sortValues = {
   restart: ({ needsRestart }) => (needsRestart === undefined ? undefined : Number(needsRestart)),
   patched: ({ row }) => row.lastPatchedAtMs,
   checked: ({ dataAsOfMs }) => dataAsOfMs,
-  next: ({ row }) => (row.enrolled ? Number(row.skipReason === undefined) : undefined),
+  next: ({ row }) => (row.enrolled ? Number(row.skipReason === undefined && !isUnscheduled(row)) : undefined),
 } as const satisfies Readonly<Record<string, (assessed: AssessedRow) => string | number | undefined>>;
 
 export type TableColumn = keyof typeof sortValues;

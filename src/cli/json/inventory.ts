@@ -140,6 +140,7 @@ const machine = object<InventoryJson['machines'][number]>({
   drainedSinceMs: [optional(number), 'When `proxroll drain` emptied the node.'],
   worsening: [optional(worsening), 'How the node has got worse since its update.'],
   skipReason: [optional(skipReason), 'Why the next run skips it.'],
+  schedules: [optional(texts), 'The schedules that install its updates. It is missing without named schedules.'],
   packages: [optional(list(pendingUpdate)), 'Its pending updates, if the command named the machine.'],
   cveFixes: [optional(list(cveFix)), 'The CVE fixes that are tracked, if the command named the machine.'],
 });

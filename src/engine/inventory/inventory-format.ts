@@ -93,6 +93,7 @@ const rowSchema = z.object({
   worsening: z
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
+  schedules: z.array(text).exactOptional(),
   skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
   cveFixes: references,
 });

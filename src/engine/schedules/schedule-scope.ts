@@ -1,12 +1,24 @@
 /** Predicts which machines the runs of a schedule will include. */
 import { formatStageName } from '../../config/old-spellings/names.ts';
-import type { Schedule } from '../../config/schedules.ts';
+import { hasNamedSchedules, listSchedules, type Schedule } from '../../config/schedules.ts';
+import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { resolveTargets } from '../targets/resolve-targets.ts';
 
 export interface ScheduleScope {
   readonly nodes: readonly string[];
   readonly includesMachine: (stage: string, name: string) => boolean;
+}
+
+/** Lists the schedules that install updates, each with its scope. Returns `undefined` without named schedules. */
+export function listUpgradingSchedules(
+  config: Config,
+  cluster: Pick<ClusterState, 'nodes' | 'guests'>,
+): readonly (ScheduleScope & { readonly name: string })[] | undefined {
+  if (!hasNamedSchedules(config)) return undefined;
+  return listSchedules(config)
+    .filter((schedule) => schedule.config.upgrade !== 'none')
+    .map((schedule) => ({ name: schedule.name, ...resolveScheduleScope(schedule, cluster) }));
 }
 
 /** A target that cannot be resolved includes nothing. */

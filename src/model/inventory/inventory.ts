@@ -43,8 +43,10 @@ export interface InventoryRow {
   /** This is set if `proxroll drain` has emptied the node, and holds the time at which it became safe to work on. */
   readonly drainedSinceMs?: number;
   readonly worsening?: NodeWorsening;
-  /** Why the next run will skip the machine. It is missing if the next run will include it. */
+  /** Why the next run will skip the machine. It is missing if nothing keeps a run from patching it. */
   readonly skipReason?: { readonly why: string; readonly fix?: string };
+  /** The schedules that install its updates. It is missing without named schedules, because the timer then includes every machine. */
+  readonly schedules?: readonly string[];
   /**
    * True if every run also executes the machine's `update` command. The inventory does not track the application that this command updates.
    */
@@ -152,6 +154,11 @@ export interface DailySecurityCount {
 }
 
 export const maxInventoryHistoryDays = 180;
+
+/** Returns true if the machine gets its updates only from runs that are started by hand. */
+export function isUnscheduled({ schedules }: Pick<InventoryRow, 'schedules'>): boolean {
+  return schedules?.length === 0;
+}
 
 /** Returns a key that identifies a row across refreshes and is safe to use in a URL after encoding, such as `guest/101`. */
 export function getInventoryRowId({ kind, name, vmid }: Pick<InventoryRow, 'kind' | 'name' | 'vmid'>): string {

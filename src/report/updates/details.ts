@@ -1,6 +1,7 @@
 /** Formats one machine's packages. */
+import { formatScheduleNames } from '../../model/run/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -48,7 +49,9 @@ function listFacts({
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
   const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
-  const included = advice === undefined ? 'includes it' : `includes it, but does not restart it for this; next: ${advice}`;
+  const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
+  const restartNote = advice === undefined ? '' : `, but does not restart it for this; next: ${advice}`;
+  const included = isUnscheduled(row) ? 'no schedule patches it' : `includes it${by}${restartNote}`;
   return [
     ['release', release?.name ?? 'unknown'],
     [

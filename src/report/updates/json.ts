@@ -46,6 +46,7 @@ function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boo
     drainedSinceMs,
     worsening: row.worsening,
     skipReason,
+    schedules: row.schedules,
     ...(withPackages ? { packages: reading?.updates, cveFixes } : {}),
   };
 }

@@ -1,6 +1,6 @@
 /** Formats the inventory for the terminal: a summary, and a table with one row per machine. */
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import type { Inventory } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, type Inventory } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
   updateStatusLabels,
@@ -168,6 +168,7 @@ function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnown
       reading?.keptBack.filter((name) => !reading.heldPackages.includes(name)),
     ),
     ...(leftOut === 0 ? [] : [`the "upgrade" setting excludes ${pluralize(leftOut, 'update')}`]),
+    ...(isUnscheduled(row) ? ['no schedule patches it'] : []),
     ...(skipReason === undefined || drainedSinceMs !== undefined
       ? []
       : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),

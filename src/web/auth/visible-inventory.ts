@@ -1,5 +1,5 @@
 /** Reduces the inventory to what an account may see if it may audit only part of the cluster. */
-import type { Inventory, InventoryRow, UpdateReading } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, type Inventory, type InventoryRow, type UpdateReading } from '../../model/inventory/inventory.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from './permissions.ts';
@@ -43,6 +43,7 @@ function redactRow(row: InventoryRow, permissions: AccountPermissions): Inventor
       worsening: row.worsening && { kernel: '', suspects: [], findings: [], holdsKernel: row.worsening.holdsKernel },
       reading: reading && redactReading(reading),
       readError: readError === undefined ? undefined : hiddenReason,
+      schedules: isUnscheduled(row) ? [] : undefined,
       skipReason: skipReason && { why: hiddenReason },
     }),
   };

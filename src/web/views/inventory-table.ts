@@ -1,5 +1,6 @@
 /** Renders the table of all nodes, guests and machines. Sorting and filtering use links, so they also work without JavaScript. */
-import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import { formatScheduleNames } from '../../model/run/schedule-status.ts';
+import { isUnscheduled, type InventoryRow } from '../../model/inventory/inventory.ts';
 import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import {
@@ -121,12 +122,18 @@ function renderRow(assessed: AssessedRow, { areRunsSuspended }: AssessedInventor
   return markup`<tr><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
 }
 
-function renderNextRunCell({ enrolled, skipReason, drainedSinceMs, reading }: InventoryRow, areRunsSuspended: boolean): SafeHtml | string {
+function renderNextRunCell(row: InventoryRow, areRunsSuspended: boolean): SafeHtml | string {
+  const { enrolled, skipReason, drainedSinceMs, reading, schedules } = row;
   if (!enrolled) return notApplicable;
   if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
   if (skipReason !== undefined) return markup`<b class="warn">skipped</b> ${renderSmall(skipReason.why)}`;
+  if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
   if (areRunsSuspended) return markup`suspended ${renderSmall('until the drain ends')}`;
-  return reading?.manualRestartAdvice === undefined ? 'included' : markup`included ${renderSmall('the restart is left to you')}`;
+  const notes = [
+    ...(schedules === undefined ? [] : [formatScheduleNames(schedules)]),
+    ...(reading?.manualRestartAdvice === undefined ? [] : ['the restart is left to you']),
+  ];
+  return notes.length === 0 ? 'included' : markup`included ${renderSmall(notes.join('; '))}`;
 }
 
 /** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */

@@ -1,5 +1,6 @@
 /** Renders everything that the inventory knows about one machine, including its pending packages. */
-import { updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { formatScheduleNames } from '../../model/run/schedule-status.ts';
+import { isUnscheduled, updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeKernelHold, describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import { pluralize } from '../../model/text/format.ts';
@@ -57,7 +58,9 @@ function listFacts(
   const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; ')}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : `, but not restarted for this${isRestricted ? '' : `; next: ${advice}`}`;
-  const included = areRunsSuspended ? 'suspended until the drain ends' : `included${restartNote}`;
+  const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
+  const scheduled = areRunsSuspended ? 'suspended until the drain ends' : `included${by}${restartNote}`;
+  const included = isUnscheduled(row) ? 'no schedule patches it' : scheduled;
   return [
     ['Release', release?.name ?? 'unknown'],
     [
