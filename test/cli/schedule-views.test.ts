@@ -1,6 +1,7 @@
 /** Tests what `status`, the metrics, the notifications and the web UI say about named schedules. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { publishPackages } from '../../sim/packages/apt.ts';
 import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { ScheduleStatus } from '../../src/model/run/schedule-status.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
@@ -13,7 +14,7 @@ const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.
 const toSeconds = (time: string) => Date.parse(`${time}Z`) / 1000;
 
 /** The simulation begins on Sunday, 2026-03-01, at 04:00. */
-async function createSite(nodeSettings = '', more = '') {
+async function createSite(nodeSettings = '', more = '', guestSettings = '') {
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: { pending } }, guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { pending } } } },
     ownNode: 'pve1',
@@ -21,7 +22,7 @@ async function createSite(nodeSettings = '', more = '') {
 guests: { patch: all }
 receivers: { us: { kind: mail, to: [root] } }
 schedules:
-  nightly: { schedule: daily 03:00, stages: guests }
+  nightly: { schedule: daily 03:00, stages: guests${guestSettings} }
   nodes: { schedule: tue 05:00, stages: nodes${nodeSettings} }
 ${more}`,
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
@@ -35,6 +36,7 @@ ${more}`,
   return {
     program,
     sent,
+    wiki: program.world.guest(110).inside ?? assert.fail(),
     type,
     waitUntil,
     takeSubjects: () => sent.splice(0).map(formatNotificationSubject),
@@ -231,4 +233,80 @@ test('the web UI shows and approves the plan of a schedule, which a run of anoth
   });
   assert.equal(await site.fireTimer('2026-03-03T05:00'), 0);
   assert.deepEqual(site.program.world.node('pve1').apt.pending, []);
+});
+
+test('a run that skips a broken guest is no success of its schedule, until the guest is repaired', async () => {
+  const site = await createSite();
+  const { wiki, fireTimer, type, readSchedules, readMetrics } = site;
+  wiki.apt.failing.add('nano');
+  assert.deepEqual([await fireTimer('2026-03-02T03:00'), await fireTimer('2026-03-03T03:00')], [6, 0]);
+  await fireTimer('2026-03-03T05:00');
+  assert.match(
+    await type('status'),
+    /last run: 2026-03-03 03:0\d, incomplete last success: none yet not patched: ct 110 \(wiki\): some packages are only partly installed.* next: on the machine: dpkg/,
+  );
+  const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
+  assert.deepEqual([lastRun?.outcome, lastRun?.hadNothingToDo, lastSuccessAtMs], ['incomplete', undefined, undefined]);
+  const metrics = await readMetrics();
+  assert.equal(metrics.get('schedule_last_run_outcome{schedule="nightly",outcome="incomplete"}'), 1);
+  assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-04T03:00'));
+  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /It has not succeeded yet\. Not patched: ct 110/));
+  wiki.apt.failing.clear();
+  await site.program.world.execute(wiki, ['dpkg', '--configure', '-a']);
+  await fireTimer('2026-03-04T03:00');
+  assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-06T03:00'));
+});
+
+test('a run whose approved security update has left the repository is no success of its schedule', async () => {
+  const { wiki, fireTimer, type, readSchedules } = await createSite('', '', ', timer: approved-plans');
+  const fix = { name: 'nano', from: '8.4-1', origin: 'Debian-Security:13/stable-security' };
+  publishPackages(wiki, [{ ...fix, to: '8.4-3' }], true);
+  await type('updates --refresh');
+  await type('approve --yes --schedule nightly');
+  publishPackages(wiki, [{ ...fix, to: '8.4-4' }], true);
+  assert.equal(await fireTimer('2026-03-02T03:00'), 0);
+  assert.equal((await readSchedules())[0]?.lastSuccessAtMs, undefined);
+  assert.match(await type('status'), /incomplete .* not patched: ct 110 \(wiki\): an approved security update can no longer be installed/);
+});
+
+test('a guest that is stopped or on hold is named, but its schedule does not become stale', async () => {
+  for (const cause of ['stopped', 'on hold']) {
+    const { program, fireTimer, type, readSchedules } = await createSite();
+    if (cause === 'stopped') await program.world.execute(program.world.node('pve1'), ['pct', 'stop', '110']);
+    else await type('hold pve1');
+    await fireTimer('2026-03-02T03:00');
+    await fireTimer('2026-03-03T03:00');
+    assert.match(
+      await type('status'),
+      new RegExp(`last run: 2026-03-03 03:0\\d, finished left out: ct 110 \\(wiki\\): [\\w ]+ is ${cause}`),
+    );
+    assert.equal((await readSchedules())[0]?.staleAtMs, toSeconds('2026-03-05T03:00') * 1000);
+  }
+});
+
+test('the inventory says which schedules patch a machine, and that none does', async () => {
+  const site = await createSite(', upgrade: none');
+  await site.type('updates --refresh');
+  assert.match(await site.type('updates pve1'), /next run:? no schedule patches it/);
+  assert.match(await site.type('updates wiki'), /next run:? includes it \(schedule nightly\)/);
+  assert.match(await site.type('updates'), /pve1 .*no schedule patches it/);
+  const { machines } = JSON.parse(await site.type('updates --json')) as { machines: { name: string; schedules: string[] }[] };
+  assert.deepEqual(Object.fromEntries(machines.map(({ name, schedules }) => [name, schedules])), { pve1: [], wiki: ['nightly'] });
+  await withWebUi(site, async (open) => {
+    const rows = toText(await open('/'));
+    assert.deepEqual(rows.match(/not included|included schedule \w+|included/g)?.sort(), ['included schedule nightly', 'not included']);
+    assert.match(toText(await open('/machines/node/pve1')), /Next run ?No schedule patches it/i);
+  });
+});
+
+test('the overview shows the new state of a schedule although no page was open during its run or its refused start', async () => {
+  const site = await createSite(', timer: approved-plans');
+  await withWebUi(site, async (open) => {
+    await open('/');
+    await site.type('run --yes --schedule nightly');
+    await site.program.ends();
+    assert.match(toText(await open('/')), /nightly daily 03:00; only guests Next run: [^.]+\. View the plan Last run: finished/);
+    await site.fireTimer('2026-03-03T05:00');
+    assert.match(toText(await open('/')), /Not started: 2026-03-03 05:00, no plan is approved/);
+  });
 });

@@ -138,6 +138,7 @@ export const skippedMachines = list(
       why: [text, 'Why it is left out.', { as: 'reason' }],
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
+      isExpected: [flag, 'True if the cause is no fault, for example a hold or a stopped guest.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],
       leftByApproval: [optional(list(withheldUpdate)), 'The updates that it does not get in a run that keeps to approved versions.'],
       awaitsNextRestart: [flag, 'True if nothing remains but security fixes that are meant to wait for its next restart.'],

@@ -1,17 +1,34 @@
 /** Describes the JSON of the state of a schedule. */
 import { runOutcomes } from '../../model/run/outcome.ts';
-import type { FailedScheduleStart, HoldingRun, LastScheduleRun, ScheduleStatus } from '../../model/run/schedule-status.ts';
+import type {
+  FailedScheduleStart,
+  HoldingRun,
+  LastScheduleRun,
+  ScheduleStatus,
+  UnpatchedMachine,
+} from '../../model/run/schedule-status.ts';
 import { approvalRecord } from './audit.ts';
 import { findings } from './findings.ts';
-import { boolean, flag, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 
 export const scheduleNameField = [optional(text), 'The named schedule whose settings the run uses.'] as const;
 
+const unpatchedMachine = object<UnpatchedMachine>({
+  subject: [text, 'The name in plans and logs.'],
+  why: [text, 'Why it is not fully patched.', { as: 'reason' }],
+  remedy: [optional(text), 'What would get it patched.'],
+  preventsSuccess: [boolean, 'False for an ordinary cause, such as a hold or a stopped guest.'],
+});
+
 const lastRun = object<LastScheduleRun>({
   run: [text, "The run's id."],
-  outcome: [oneOf(...runOutcomes), 'The result. Only `finished` means success.'],
+  outcome: [
+    oneOf(...runOutcomes),
+    'The result. Only `finished` means success. It is also `incomplete` if the run had to skip a machine for a fault.',
+  ],
   atMs: [number, 'When its last event happened.'],
-  hadNothingToDo: [flag, 'True if it finished with an empty plan.'],
+  hadNothingToDo: [flag, 'True if every machine was up to date.'],
+  unpatched: [optional(list(unpatchedMachine)), 'The machines that still have work after it.'],
 });
 
 const failedStart = object<FailedScheduleStart>({
@@ -39,7 +56,7 @@ export const scheduleStatus = named(
     missesWindow: [flag, 'True if none of its windows is open at that time.'],
     queuedSinceMs: [optional(number), 'The time of a start that waits for another run to end.'],
     lastRun: [optional(lastRun), 'Its last run.'],
-    lastSuccessAtMs: [optional(number), 'When one of its runs last finished without a failure.'],
+    lastSuccessAtMs: [optional(number), 'When one of its runs last had the outcome `finished`.'],
     staleAtMs: [optional(number), 'When it becomes stale, unless it succeeds before.'],
     requiresApproval: [boolean, 'True if it runs only approved plans.'],
     approval: [optional(approvalRecord), 'The approval for its next run.'],

@@ -24,7 +24,7 @@ export function getRunOutcome(state: FailureFacts & Pick<RunState, 'phase' | 'pa
   }
 }
 
-/** Returns true if the timer started the run, and it finished without a pause because there was nothing to do. */
+/** Returns true if the timer started the run, and it finished without a pause and with an empty plan. It may have skipped machines. */
 export function isIdleRun(state: RunState): boolean {
   const { trigger, plan, pauses } = state;
   return trigger === 'timer' && plan !== undefined && isEmptyPlan(plan) && pauses.length === 0 && getRunOutcome(state) === 'finished';

@@ -9,7 +9,8 @@ import { readCancelRequest } from '../lifecycle/control-requests.ts';
 import { listRunFolders } from './counter.ts';
 import { readStepProgress } from './progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal, readJournalText } from './journal.ts';
-import { getRunOutcome, isIdleRun } from './outcome.ts';
+import { isIdleRun } from './outcome.ts';
+import { getOutcomeForSchedule } from './unpatched-machines.ts';
 import { readRunHeader, type RunHeader } from './run-header.ts';
 import { isRunOver, type RunState } from './run-state.ts';
 
@@ -220,11 +221,11 @@ export async function listRunHeaders(store: StateStore): Promise<readonly RunHea
   return headers;
 }
 
-/** Returns the newest of these runs that finished without a failure. */
+/** Returns the newest of these runs that counts as a success of a schedule. */
 export async function findLastSuccess(store: StateStore, runs: readonly RunHeader[]): Promise<RunState | undefined> {
   for (const { run } of [...runs].reverse()) {
     const stored = await readRun(store, run);
-    if (stored.readable && getRunOutcome(stored.state) === 'finished') return stored.state;
+    if (stored.readable && getOutcomeForSchedule(stored.state) === 'finished') return stored.state;
   }
   return undefined;
 }

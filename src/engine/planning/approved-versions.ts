@@ -12,7 +12,7 @@ import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { isSkippedAsUpToDate, type Plan, type SkipReason } from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
-import { formatShortList } from '../../model/text/format.ts';
+import { describeLostSecurityUpdates } from '../journal/unpatched-machines.ts';
 import type { RunContext } from '../run-context.ts';
 import type { Runtime } from '../runtime.ts';
 import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
@@ -88,11 +88,9 @@ export async function warnOfUnavailableSecurityUpdatesOn(
   withheld: readonly WithheldUpdate[],
   context: RunContext,
 ): Promise<void> {
-  const names = listUnavailableUpdates({ withheld })
-    .filter(isSecurityUpdate)
-    .map(({ name, to }) => `${name} ${to}`);
-  const headline = `an approved security update can no longer be installed: ${formatShortList(names)}`;
-  if (names.length === 0 || context.state().warnings.some((old) => old.subject === subject && old.headline === headline)) return;
+  const lost = listUnavailableUpdates({ withheld }).filter(isSecurityUpdate);
+  const headline = describeLostSecurityUpdates(lost);
+  if (lost.length === 0 || context.state().warnings.some((old) => old.subject === subject && old.headline === headline)) return;
   const advice = withholdingTexts.unavailable.describeRemedy(context.state().schedule?.name);
   await context.record({ type: 'warned', subject, headline, advice });
 }

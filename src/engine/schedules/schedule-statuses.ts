@@ -3,16 +3,16 @@ import { hasNamedSchedules, listSchedules, type Schedule } from '../../config/sc
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { isScheduleHeldUp, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readMetricsHistory } from '../journal/metrics-history.ts';
-import { getRunOutcome, markIfInterrupted } from '../journal/outcome.ts';
+import { markIfInterrupted } from '../journal/outcome.ts';
 import type { RunHeader } from '../journal/run-header.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
+import { getOutcomeForSchedule, hadNothingToDo, listUnpatchedMachines } from '../journal/unpatched-machines.ts';
 import { readLastStartAttempt } from '../lifecycle/last-start.ts';
 import { readApproval } from '../planning/approval.ts';
 import { getConfiguredWindowStatus } from '../safety/time-left.ts';
@@ -93,7 +93,12 @@ async function readNewestState(store: StateStore, runs: readonly RunHeader[]): P
 }
 
 function summarizeRun(state: RunState): LastScheduleRun {
-  const outcome = getRunOutcome(state);
-  const hadNothingToDo = outcome === 'finished' && state.plan !== undefined && isEmptyPlan(state.plan);
-  return { run: state.run, outcome, atMs: state.lastAtMs, ...(hadNothingToDo ? { hadNothingToDo } : {}) };
+  const unpatched = state.phase === 'finished' ? listUnpatchedMachines(state) : [];
+  return {
+    run: state.run,
+    outcome: getOutcomeForSchedule(state),
+    atMs: state.lastAtMs,
+    ...(hadNothingToDo(state) ? { hadNothingToDo: true } : {}),
+    ...(unpatched.length === 0 ? {} : { unpatched }),
+  };
 }

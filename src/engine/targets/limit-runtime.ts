@@ -76,5 +76,5 @@ function formatScheduleTargetsAdvice(config: Config, schedule: string): string {
 }
 
 function describeUnpatchedGuest(subject: string): SkippedMachine {
-  return { subject, why: 'it matches a target, but guests.patch does not select it', remedy: 'add it to guests.patch' };
+  return { subject, why: 'it matches a target, but guests.patch does not select it', remedy: 'add it to guests.patch', isExpected: true };
 }

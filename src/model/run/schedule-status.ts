@@ -29,10 +29,22 @@ export interface ScheduleStatus {
 
 export interface LastScheduleRun {
   readonly run: string;
+  /** This is `incomplete` for a run that finished, if one of `unpatched` prevents its success. */
   readonly outcome: RunOutcome;
   /** The time of its last event. */
   readonly atMs: number;
   readonly hadNothingToDo?: true;
+  /** This is missing if it would be empty, or if the run has not reached its end. */
+  readonly unpatched?: readonly UnpatchedMachine[];
+}
+
+/** A machine that still has work after a run, or whose state is unknown. */
+export interface UnpatchedMachine {
+  readonly subject: string;
+  readonly why: string;
+  readonly remedy?: string;
+  /** False if the cause is an ordinary one, such as a hold or a stopped guest. */
+  readonly preventsSuccess: boolean;
 }
 
 export interface FailedScheduleStart {

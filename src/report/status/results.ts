@@ -21,6 +21,7 @@ import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
 import { describeStep, formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { listUnpatchedMachines } from '../../engine/journal/unpatched-machines.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import {
   formatDrainOutcome,
@@ -219,9 +220,7 @@ export function formatRunOutcome(state: RunState): string {
       const texts = [...describeProblems(state), ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome])];
       const scope = state.targets === undefined ? '' : ` (${describeTargets(state.targets)})`;
       if (texts.length > 0) return `${texts.join(', ')}${scope}`;
-      const isAllUpToDate =
-        (state.plan?.skippedMachines ?? []).every(isSkippedAsUpToDate) && state.nodesDone.flatMap(listRemainingMachineWork).length === 0;
-      return `${isAllUpToDate ? 'nothing to do' : 'nothing was patched'}${scope}`;
+      return `${listUnpatchedMachines(state).length === 0 ? 'nothing to do' : 'nothing was patched'}${scope}`;
     }
     default:
       return state.phase satisfies never;

@@ -1,13 +1,19 @@
 /** Describes the state of each schedule. `proxroll status` prints these phrases, and the web UI shows them. */
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
-import { describeHoldingRun, getHoldUpAdvice, isScheduleStale, type ScheduleStatus } from '../../model/run/schedule-status.ts';
+import {
+  describeHoldingRun,
+  getHoldUpAdvice,
+  isScheduleStale,
+  type ScheduleStatus,
+  type UnpatchedMachine,
+} from '../../model/run/schedule-status.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../terminal/time-format.ts';
 
 export interface ScheduleProblem {
-  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'stale';
+  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'stale' | 'not patched' | 'left out';
   readonly text: string;
   readonly advice: string;
 }
@@ -31,9 +37,10 @@ function formatScheduleOption(name: string): string {
   return name === defaultScheduleName ? '' : ` --schedule ${name}`;
 }
 
-/** Lists what keeps the schedule from running. The most direct cause comes first. */
+/** Lists what keeps the schedule from running or from patching a machine. The most direct cause comes first. */
 export function listScheduleProblems(status: ScheduleStatus, nowMs: number): readonly ScheduleProblem[] {
-  const { name, heldUpBy, notStarted, missesWindow, staleAtMs = 0 } = status;
+  const { name, heldUpBy, notStarted, missesWindow, lastRun, staleAtMs = 0 } = status;
+  const unpatched = lastRun?.unpatched ?? [];
   const problems: ScheduleProblem[] = [];
   if (heldUpBy !== undefined)
     problems.push({ kind: 'held up', text: `no run starts during ${describeHoldingRun(heldUpBy)}`, advice: getHoldUpAdvice(heldUpBy) });
@@ -54,13 +61,32 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number): rea
       text: 'the next run will not start, because no maintenance window is open then',
       advice: 'change schedule or windows in the configuration, then: proxroll config check',
     });
+  problems.push(
+    ...summarizeUnpatched(
+      'not patched',
+      unpatched.filter(({ preventsSuccess }) => preventsSuccess),
+    ),
+  );
   if (isScheduleStale(status, nowMs))
     problems.push({
       kind: 'stale',
       text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
       advice: problems.length > 0 ? '' : `to catch up: proxroll run${formatScheduleOption(name)}`,
     });
-  return problems;
+  return [
+    ...problems,
+    ...summarizeUnpatched(
+      'left out',
+      unpatched.filter(({ preventsSuccess }) => !preventsSuccess),
+    ),
+  ];
+}
+
+/** Gives the reason for the first machine, and only the names of the others. */
+function summarizeUnpatched(kind: 'not patched' | 'left out', [first, ...more]: readonly UnpatchedMachine[]): readonly ScheduleProblem[] {
+  if (first === undefined) return [];
+  const others = more.length === 0 ? '' : `; also ${formatTruncatedList(more.map(({ subject }) => subject))}`;
+  return [{ kind, text: `${first.subject}: ${first.why}${others}`, advice: kind === 'not patched' ? (first.remedy ?? '') : '' }];
 }
 
 export function formatScheduleStatus(status: ScheduleStatus, nowMs: number, { width }: TextOutputOptions): string {

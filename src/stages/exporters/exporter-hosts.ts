@@ -82,6 +82,7 @@ function resolveNode(
       title: name,
       why: 'the node has patch: false',
       remedy: `remove it from exporters, or remove ${locateNodeSetting(config, name, 'patch')}`,
+      isExpected: true,
     };
   if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
   return { title: name, name, host: buildNodeConnectionTarget({ name, address }, ownNode), holdPaths: config.hold_paths };

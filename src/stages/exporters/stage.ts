@@ -95,16 +95,22 @@ async function discoverExporter(
       return {
         why: `it runs ${called}, but proxroll can only install exporters on Debian-based systems`,
         remedy: 'install the exporter by hand',
+        isExpected: true,
       };
     const appliance = detectVendorApplianceName(system.value, marks.known ? marks.value : []);
     if (appliance === 'TrueNAS')
-      return { why: `it runs ${appliance}, which manages its own packages`, remedy: 'use its built-in monitoring instead' };
+      return {
+        why: `it runs ${appliance}, which manages its own packages`,
+        remedy: 'use its built-in monitoring instead',
+        isExpected: true,
+      };
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none')
       return {
         why: `the machine is on hold because ${held.path} exists`,
         remedy: 'remove that file to let proxroll change the machine again',
+        isExpected: true,
       };
     const setup = toExporterInstallationState(rest);
     if (!setup.known) return { why: setup.why };

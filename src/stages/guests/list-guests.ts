@@ -1,4 +1,5 @@
 /** Lists the guests of the cluster with their pending updates, without changing anything. */
+import type { SkipReason } from '../../model/plan/plan.ts';
 import { readPackageListsFetchedAtMs } from '../../clients/apt/package-lists.ts';
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { resolvePackageListTime } from '../../model/inventory/merge.ts';
@@ -40,14 +41,14 @@ export async function listGuestUpdateStatuses(
         ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
       };
       const down = getNotRunningSkipReason(guest);
-      if (down !== undefined) return { ...listed, ...down };
+      if (down !== undefined) return { ...listed, ...toListedReason(down) };
       const machine = guestToMachine(guest, runtime.config);
       const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
       const row = {
         ...listed,
         ...(inspection.system === undefined ? {} : { system: inspection.system.name }),
-        ...(inspection.kind === 'patchable' ? {} : inspection.reason),
-        ...findSelectionProblem(guest, runtime.config),
+        ...(inspection.kind === 'patchable' ? {} : toListedReason(inspection.reason)),
+        ...toListedReason(findSelectionProblem(guest, runtime.config)),
       };
       const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
       if (due === undefined) return row;
@@ -60,4 +61,9 @@ export async function listGuestUpdateStatuses(
       return { ...row, ...omitUndefined({ pending: keepIfProven(pending), security: keepIfProven(security), restartDue, stale }) };
     }),
   );
+}
+
+/** The flags of a reason only matter to a run. */
+function toListedReason(reason: SkipReason | undefined): Pick<SkipReason, 'why' | 'remedy'> | undefined {
+  return reason && { why: reason.why, ...omitUndefined({ remedy: reason.remedy }) };
 }

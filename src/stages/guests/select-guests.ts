@@ -83,7 +83,7 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
     return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
   if (selection.kind === 'forbidden') {
     const remedy = selection.selector.startsWith('tag:') ? 'remove the tag from the guest' : 'change that entry to false';
-    return { why: `guests.patch.${selection.selector} is set to never`, remedy };
+    return { why: `guests.patch.${selection.selector} is set to never`, remedy, isExpected: true };
   }
   const conflict = findPatchConflict(config, guest);
   return conflict && describePatchConflict(conflict, guest, config);
@@ -108,7 +108,7 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: s
       remedy: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
     };
   if (objection !== undefined) return objection;
-  if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}` };
+  if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}`, isExpected: true };
   return getNotRunningSkipReason(guest);
 }
 
@@ -119,5 +119,6 @@ export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>):
   return {
     why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,
     remedy: 'start the guest',
+    ...(status.value.kind === 'odd' ? {} : { isExpected: true }),
   };
 }

@@ -160,7 +160,8 @@ export async function inspectMachine(
   stop?: AbortSignal,
 ): Promise<MachineInspection> {
   const { guest } = machine;
-  if (guest?.config.known === true && guest.config.value.isWindows === true) return skipMachine('it runs Windows', 'use Windows Update');
+  if (guest?.config.known === true && guest.config.value.isWindows === true)
+    return { kind: 'skipped', reason: { why: 'it runs Windows', remedy: 'use Windows Update', isExpected: true } };
   const { rejections = knownValue([]) } = cluster;
   if (!rejections.known) return skipMachine(rejections.why, damagedRejectionsAdvice);
   const host = getMachineConnectionTarget(machine, cluster, config);
@@ -312,6 +313,7 @@ function findSkipReason(
     return {
       why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
       remedy: 'remove that file to let proxroll patch the machine again',
+      isExpected: true,
     };
   }
   if (audit !== '')
@@ -340,17 +342,18 @@ function describeRunningInstall(audit: string): string {
 }
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
-  const unsupported = skipMachine(
-    `it runs ${system.name}, which proxroll cannot patch`,
-    'patch the machine with its own update tools',
-    system,
-  );
+  const unsupported: SkipReason = {
+    why: `it runs ${system.name}, which proxroll cannot patch`,
+    remedy: 'patch the machine with its own update tools',
+    isExpected: true,
+  };
   const counted = unpatchableLinuxDistributions.find(({ family }) => system.family.includes(family));
-  if (counted === undefined) return unsupported;
+  if (counted === undefined) return { kind: 'skipped', system, reason: unsupported };
   const { waiting } = await runQueries(hostShell, { waiting: counted.query });
-  const reason = {
+  const reason: SkipReason = {
     why: `it runs ${system.name}, for which proxroll can count updates but not install them`,
     remedy: `on the machine: ${counted.upgrade}`,
+    isExpected: true,
   };
   return { kind: 'skipped', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
 }

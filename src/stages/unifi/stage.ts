@@ -98,6 +98,7 @@ async function getDeviceSkipReason(
       ? {
           why: `firmware ${device.newer} is available, but proxroll does not update the firmware of UniFi consoles`,
           remedy: "install it in the console's settings",
+          isExpected: true,
         }
       : noUpdatesSkipReason;
   const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);

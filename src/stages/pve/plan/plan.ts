@@ -240,7 +240,7 @@ function addKernelPin(reason: SkipReason, name: string, facts: HostFacts): SkipR
   const pin = findOutdatedKernelPin(facts);
   if (pin === undefined) return reason;
   return isSkippedAsUpToDate(reason)
-    ? { why: describeKernelPin(pin), remedy: formatUnpinAdvice(name, pin) }
+    ? { why: describeKernelPin(pin), remedy: formatUnpinAdvice(name, pin), isExpected: true }
     : { ...reason, why: `${reason.why}; ${describeKernelPin(pin)}` };
 }
 

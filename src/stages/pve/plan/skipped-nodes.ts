@@ -8,8 +8,9 @@ import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
   if (isNodeExcluded(config, node.name))
-    return { why: 'excluded by patch: false', remedy: `remove ${locateNodeSetting(config, node.name, 'patch')}` };
-  if (only.length > 0 && !only.includes(node.name)) return { why: 'not selected with --node', remedy: `add --node ${node.name}` };
+    return { why: 'excluded by patch: false', remedy: `remove ${locateNodeSetting(config, node.name, 'patch')}`, isExpected: true };
+  if (only.length > 0 && !only.includes(node.name))
+    return { why: 'not selected with --node', remedy: `add --node ${node.name}`, isExpected: true };
   if (!node.host.answered) {
     const { code, why, isSudoRefusal } = node.host;
     // The check `ssh` quotes the error, once for all nodes that refuse.
@@ -25,6 +26,7 @@ export function findNodeSkipReason(node: NodeFacts, config: Config, only: readon
     return {
       why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
       remedy: `proxroll unhold ${node.name}, or remove that file`,
+      isExpected: true,
     };
   }
   return undefined;

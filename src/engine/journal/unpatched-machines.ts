@@ -1,0 +1,67 @@
+/** Decides what a run has left unpatched, and so whether it had nothing to do and whether it is a success of its schedule. */
+import { listUnavailableUpdates } from '../../model/packages/approved-versions.ts';
+import { isSecurityUpdate } from '../../model/packages/package-set.ts';
+import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
+import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason } from '../../model/plan/plan.ts';
+import { listRemainingMachineWork } from '../../model/run/event.ts';
+import type { RunOutcome } from '../../model/run/outcome.ts';
+import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { getRunOutcome, hasTurnFailed } from './outcome.ts';
+import type { RunState } from './run-state.ts';
+import { listSkippedMachines } from './skipped-machines.ts';
+
+/** Lists each machine that still has work after the run, with its most serious reason. */
+export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachine[] {
+  const all = [
+    ...listLostSecurityUpdates(state),
+    ...state.nodesDone.flatMap((turn) =>
+      listRemainingMachineWork(turn).map((why) => ({ subject: turn.node, why, preventsSuccess: hasTurnFailed(turn) })),
+    ),
+    ...(state.unhealthy ?? []).map(({ subject, problem }) => ({ subject, why: problem, preventsSuccess: true })),
+    ...listSkippedMachines(state)
+      .filter((skipped) => !isSkippedAsUpToDate(skipped))
+      .map((skipped) => ({
+        subject: skipped.subject,
+        why: skipped.why,
+        ...omitUndefined({ remedy: skipped.remedy }),
+        preventsSuccess: !isSkipExpected(skipped),
+      })),
+  ];
+  const bySubject = new Map<string, UnpatchedMachine>();
+  for (const machine of [...all.filter(({ preventsSuccess }) => preventsSuccess), ...all])
+    if (!bySubject.has(machine.subject)) bySubject.set(machine.subject, machine);
+  return [...bySubject.values()];
+}
+
+/** A reason that is not known to be harmless counts as a fault. */
+function isSkipExpected({ isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart }: SkipReason): boolean {
+  return [isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart].includes(true);
+}
+
+function listLostSecurityUpdates({ plan }: RunState): readonly UnpatchedMachine[] {
+  return (plan === undefined ? [] : listUpdatesLeftByApproval(plan)).flatMap(({ subject, withheld }) => {
+    const lost = listUnavailableUpdates({ withheld }).filter(isSecurityUpdate);
+    return lost.length === 0 ? [] : [{ subject, why: describeLostSecurityUpdates(lost), preventsSuccess: true }];
+  });
+}
+
+export function describeLostSecurityUpdates(updates: readonly { readonly name: string; readonly to: string }[]): string {
+  return `an approved security update can no longer be installed: ${formatShortList(updates.map(({ name, to }) => `${name} ${to}`))}`;
+}
+
+/** Returns true if the run finished with an empty plan because every machine was up to date. */
+export function hadNothingToDo(state: RunState): boolean {
+  const { plan } = state;
+  return state.phase === 'finished' && plan !== undefined && isEmptyPlan(plan) && listUnpatchedMachines(state).length === 0;
+}
+
+/**
+ * A run that skips a broken machine is `finished`, because nothing failed in it. For its schedule it is `incomplete`, since that machine
+ * would otherwise stay unpatched for good behind a row of successes.
+ */
+export function getOutcomeForSchedule(state: RunState): RunOutcome {
+  const outcome = getRunOutcome(state);
+  return outcome === 'finished' && listUnpatchedMachines(state).some(({ preventsSuccess }) => preventsSuccess) ? 'incomplete' : outcome;
+}
