@@ -46,6 +46,7 @@ const runState = [
   'src/engine/journal/outcome.ts',
   'src/engine/journal/machine-changes.ts',
   'src/engine/journal/skipped-machines.ts',
+  'src/engine/journal/unpatched-machines.ts',
 ];
 
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
