@@ -1,5 +1,5 @@
 /** Describes the state of each schedule. `proxroll status` prints these phrases, and the web UI shows them. */
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import {
   describeHoldingRun,
   getHoldUpAdvice,
@@ -30,11 +30,6 @@ export function describeLastResult({ outcome, hadNothingToDo }: NonNullable<Sche
 
 export function describeQueuedStart(dueAtMs: number): string {
   return `the start of ${formatDateTime(dueAtMs)} follows when the unfinished run has ended`;
-}
-
-/** Returns the option that selects the schedule, with a leading space. */
-function formatScheduleOption(name: string): string {
-  return name === defaultScheduleName ? '' : ` --schedule ${name}`;
 }
 
 /** Lists what keeps the schedule from running or from patching a machine. The most direct cause comes first. */

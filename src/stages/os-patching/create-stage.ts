@@ -265,7 +265,7 @@ async function planStage(
     const plan = planMachinePatching(stage, onlyRestarts ? withoutUpdateCommand(machine) : machine, input, steps, specifics.steps);
     if (plan === undefined)
       return addSkippedRestart(
-        getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade')),
+        getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade'), runtime.config.runSchedule),
         describeSkippedRestart(machine, inspection.restart, inspection.observed.awaitsNextRestart),
       );
     for (const { address, by } of claims.disputed) {

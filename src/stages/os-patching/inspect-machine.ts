@@ -72,6 +72,7 @@ import { suggestGuestAccessFix, noSystemdFix, isBlockedBySelinux, useSshFix } fr
 import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
 import { createWaitContext, waitUntil, type PollResult } from '../../engine/steps/wait.ts';
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { simulateWithPins } from '../../clients/apt/withheld-updates.ts';
 import { getRejectionScope, type Rejection } from '../../model/packages/rejection.ts';
 import { damagedRejectionsAdvice } from '../../model/packages/rejection-text.ts';
@@ -236,7 +237,7 @@ async function inspectReachableMachine(
   if (!facts.known && isBusy)
     return skipMachine(
       describeRunningInstall(valueOrDefault(results.audit, '')),
-      'wait for the installation to finish, then: proxroll run',
+      `wait for the installation to finish, then: proxroll run${formatScheduleOption(config.runSchedule?.name)}`,
       system,
     );
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))

@@ -1,6 +1,7 @@
 /** Tests the advice, the advance notice and the withdrawal of a named schedule's approval. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildKernelPackageSpec } from '../../../sim/packages/apt-state.ts';
 import { parseWorldFile } from '../../../sim/scenario/yaml/parse-world.ts';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
@@ -35,7 +36,9 @@ test('the advice for a vanished update approves a plan of the same schedule', as
   const program = await approveSchedule();
   for (const machine of machines) publish(program, machine, [{ name: 'lib', to: '3', origin }], true);
   await runTimer(program);
-  const commands = `${await readReport(program)} ${program.log}`.match(/proxroll approve( --schedule \w+)?/g);
+  // The journal also has the remedies of the machines that the plan skips.
+  const stored = [...program.disk.files.values()].join(' ');
+  const commands = `${await readReport(program)} ${program.log} ${stored}`.match(/proxroll approve( --schedule \w+)?/g);
   assert.deepEqual([...new Set(commands)], ['proxroll approve --schedule s']);
   assert.equal((await program.calls(['approve', '--schedule', 's', '--yes'])).exit, Exit.ok);
   program.disk.files.delete('schedule-queue.json');
@@ -50,7 +53,9 @@ test('a refused approval names the plan of its schedule', async () => {
 });
 
 test('the advice after a cancellation continues with the same schedule', async () => {
-  const program = await approveSchedule(', stages: nodes, reboot: always');
+  const program = await approveSchedule(', stages: nodes');
+  publish(program, 'pve1', [buildKernelPackageSpec('6.14.11-9-pve')]);
+  await program.calls(['approve', '--yes', '--schedule', 's']);
   program.world.log.listen(({ event }) => void (event.type === 'package.changed' && program.disk.files.set('control', 'pause\n')));
   await runTimer(program);
   assert.match(program.log, /run paused/);

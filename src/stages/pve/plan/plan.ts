@@ -179,7 +179,7 @@ export function buildNodePlan(
       return {
         kind: 'left',
         reason: addUnusedFixes(
-          addKernelPin(getNoUpgradeSkipReason(set, getNodeSettingKey(config, name, 'upgrade')), name, facts),
+          addKernelPin(getNoUpgradeSkipReason(set, getNodeSettingKey(config, name, 'upgrade'), config.runSchedule), name, facts),
           name,
           facts,
         ),
