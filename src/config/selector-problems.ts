@@ -1,4 +1,5 @@
 /** Compares the selectors in the configuration with the guests that exist. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   findGuestName,
   formatGuestSelector,
@@ -8,7 +9,15 @@ import {
   type GuestSelector,
   type SelectableGuest,
 } from '../model/guests/selector.ts';
-import { findPatchConflict, listSelectingKeys, type PatchCandidate, type PatchConflict } from './guest-patching.ts';
+import {
+  decideGuestSelection,
+  findPatchConflict,
+  findUndecidedEntry,
+  listSelectingKeys,
+  resolveGuestPatchSettings,
+  type PatchCandidate,
+  type PatchConflict,
+} from './guest-patching.ts';
 import { findMachineConfigByVmid } from './machine-settings.ts';
 import { findClosestMatch } from './parsing/did-you-mean.ts';
 import type { Config } from './sections/top-level.ts';
@@ -76,6 +85,25 @@ export function listProtectedGuests(config: Pick<Config, 'guests' | 'hooks'>): r
 /** If such an entry matches no guest, it is mistyped. One that was there at the start has lost its guest to a deletion or a new name. */
 export function isProtectionAddedSinceStart(use: SelectorUse, protectedAtStart: readonly string[] = []): boolean {
   return protectsSingleGuest(use) && !protectedAtStart.includes(formatGuestSelector(use.selector));
+}
+
+/**
+ * Returns true if the entry holds settings for a missing guest, and none of these guests would be patched differently under its name. It
+ * then does not matter whether that guest was deleted, renamed or mistyped.
+ */
+export function isEntryWithoutEffect(
+  { path: [, section, key = ''], selector }: SelectorUse,
+  config: Pick<Config, 'guests'>,
+  guests: readonly PatchCandidate[],
+): boolean {
+  if (section !== 'patch' || selector.kind !== 'name' || typeof config.guests.patch[key] !== 'object') return false;
+  return guests.every((guest) => {
+    const { kind } = decideGuestSelection(config, guest);
+    if (kind === 'unselected' || kind === 'forbidden') return true;
+    if (kind !== 'selected' || findUndecidedEntry(config, guest) !== undefined) return false;
+    const renamed = { ...guest, name: selector.name };
+    return isDeepStrictEqual(resolveGuestPatchSettings(config, guest), resolveGuestPatchSettings(config, renamed));
+  });
 }
 
 function explainNoMatch(selector: GuestSelector, guests: readonly SelectableGuest[]): string {

@@ -37,7 +37,7 @@ export const pveStage: NodePatchStage = {
         : (`drain ${config.manualNode}` as const);
     const rollback = config.rollback && formatRollbackArguments(toRollbackRequest(config.rollback));
     const command = rollback ?? (scope.temporaryChanges === undefined ? start : 'resume');
-    const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', ...scope }), accepted, command);
+    const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', targets, ...scope }), accepted, command);
     return deferRebootBlockers(hideFollowOnFindings(findings, cluster, config), cluster, config);
   },
   resolveRollback,

@@ -1,6 +1,7 @@
 /** Defines the input of a check: the cluster state, the nodes to check, and the run's own temporary changes. */
 import type { Config } from '../../../config/schema.ts';
 import type { Finding, FindingSeverity } from '../../../model/run/finding.ts';
+import type { RunTargets } from '../../../model/plan/targets.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { HostFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -26,6 +27,7 @@ export type PreflightScope =
       readonly temporaryChanges?: readonly TemporaryChange[];
       readonly only?: readonly string[];
       readonly refreshed?: boolean;
+      readonly targets?: RunTargets | undefined;
     }
   /**
    * The scope for checks just before one node is patched. `temporaryChanges` lists the run's own temporary changes, so that they are not

@@ -44,7 +44,7 @@ import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
  */
 export async function prepareNodeRollout(context: RunContext, wasPaused: boolean): Promise<ClusterState> {
   const { config } = context.runtime;
-  const { run, node, only, plan, approved, trigger } = context.state();
+  const { run, targets, node, only, plan, approved, trigger } = context.state();
   if (plan === undefined) await forgetFailuresOfRunningGuests(context);
   // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
@@ -57,7 +57,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   return waitForChecksToPass(
     context,
     node,
-    (seen) => deferRebootBlockers(runPreflightChecks(seen, config, { when: 'start', run, only, refreshed: true }), seen, config),
+    (seen) => deferRebootBlockers(runPreflightChecks(seen, config, { when: 'start', run, only, targets, refreshed: true }), seen, config),
     0,
     longTimeoutMs,
   );

@@ -2,14 +2,15 @@
 import { describePatchConflict } from '../../../../config/guest-patching.ts';
 import {
   findUnmatchedSelectors,
+  isEntryWithoutEffect,
   isProtectionAddedSinceStart,
   listPatchConflicts,
   type UnmatchedSelector,
 } from '../../../../config/selector-problems.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
-import { formatGuestTitle, mayGuestBeRunning } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatGuestSelector } from '../../../../model/guests/selector.ts';
-import type { FindingWithoutCheckName, PreflightContext, PreflightScope } from '../check-context.ts';
+import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
 
 type SelectorContext = Pick<PreflightContext, 'cluster' | 'config' | 'scope'>;
 
@@ -21,7 +22,7 @@ export function checkGuestSelectors(context: SelectorContext): readonly FindingW
     const { path, isGroup, isSelecting } = selector;
     const section = path[0] === 'guests' ? path[1] : path[0];
     if (section === 'patch' && !patchesGuests) return false;
-    if (scope.when !== 'start') return isBlocking(selector, scope) || (section === 'policy' && !isGroup);
+    if (scope.when !== 'start') return isBlocking(selector, context) || (section === 'policy' && !isGroup);
     // The plan lists a missing guest that was to be patched as skipped.
     return section !== 'patch' || isGroup || !isSelecting;
   };
@@ -38,15 +39,20 @@ export function checkGuestSelectors(context: SelectorContext): readonly FindingW
   ];
 }
 
-function isBlocking(unmatched: UnmatchedSelector, scope: PreflightScope): boolean {
-  return scope.when === 'start' ? !unmatched.isGroup : isProtectionAddedSinceStart(unmatched, scope.protectedGuests);
+function isBlocking(unmatched: UnmatchedSelector, { cluster: { guests }, config, scope }: SelectorContext): boolean {
+  if (scope.when !== 'start') return isProtectionAddedSinceStart(unmatched, scope.protectedGuests);
+  if (unmatched.isGroup) return false;
+  const { targets, only = [] } = scope;
+  const hasGuestStage = only.length === 0 && config.runSchedule?.stages?.includes('guests') !== false;
+  const isInRun = (guest: GuestFacts): boolean => targets?.machines.some(({ name }) => name === formatGuestTitle(guest)) ?? hasGuestStage;
+  return !guests.known || !isEntryWithoutEffect(unmatched, config, guests.value.filter(isInRun));
 }
 
-function describeUnmatchedSelector(unmatched: UnmatchedSelector, { config, scope }: SelectorContext): FindingWithoutCheckName {
+function describeUnmatchedSelector(unmatched: UnmatchedSelector, context: SelectorContext): FindingWithoutCheckName {
   const { path, selector, isGroup, why } = unmatched;
-  const key = formatConfigKeyWithLocation(config, path);
+  const key = formatConfigKeyWithLocation(context.config, path);
   return {
-    severity: isBlocking(unmatched, scope) ? 'blocker' : 'warning',
+    severity: isBlocking(unmatched, context) ? 'blocker' : 'warning',
     subject: 'cluster',
     headline: isGroup
       ? `${key} ${path[0] === 'hooks' ? `lists ${formatGuestSelector(selector)}, which matches` : 'matches'} no guest`
