@@ -34,7 +34,7 @@ import { resumeRun } from './resume-run.ts';
 import { isHandedOver } from './release-run.ts';
 import { withApprovedVersions } from '../planning/approved-versions.ts';
 import { explainUnknownSchedule, withSchedule } from '../schedules/apply-schedule.ts';
-import { takeScheduleTurn } from '../schedules/take-turns.ts';
+import { endScheduleTurn, takeScheduleTurn } from '../schedules/take-turns.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import type { RunSchedule } from '../../model/run/run-schedule.ts';
 
@@ -59,11 +59,14 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
     const turn = await takeScheduleTurn(runtime, options.trigger);
     if (turn.kind === 'not-due') return turn;
     const schedule = options.trigger.kind === 'timer' ? turn.schedule : findSchedule(runtime.config, options.schedule ?? '')?.settings;
-    const outcome = await startOrResumeLocked(runtime, options, schedule, turn.heldUp);
+    const outcome =
+      turn.refusal === undefined ? await startOrResumeLocked(runtime, options, schedule, turn.heldUp) : refuseStart(turn.refusal, options);
     if (outcome.kind === 'blocked' || outcome.kind === 'busy') {
       const findings = outcome.kind === 'blocked' ? outcome.findings : [createBusyFinding(outcome.holder)];
       await saveLastStartAttempt(ports.store, 'refused', options.trigger, startedAtMs, findings, schedule?.name);
     }
+    // An outcome with a state may belong to an earlier run that only had to be cleaned up. The start then still awaits its run.
+    if (!('state' in outcome)) await endScheduleTurn(ports.store);
     return { ...outcome, ...omitUndefined({ schedule: schedule?.name }) };
   } finally {
     await localLock.release();

@@ -1,23 +1,39 @@
 /** Stores the starts of schedules that are due, but have not had their turn yet. Only the holder of the run lock may write the file. */
 import { z } from 'zod';
 import type { StateStore } from '../../ports/store.ts';
+import { listRuns } from '../journal/stored-runs.ts';
 
 const path = 'schedule-queue.json';
 /** `proxroll.service` deletes this file when it ends, and then has `proxroll-queue.timer` start it again. */
 export const nextStartMarkerPath = 'next-schedule';
 
+const startSchema = z.object({
+  name: z.string(),
+  dueAtMs: z.number(),
+  /** How often the service has ended during this start's turn, before its run had begun. */
+  interruptions: z.number().optional(),
+});
+
 const queueSchema = z.object({
   /** Every start up to this time has been queued or skipped. */
   checkedAtMs: z.number().optional(),
   /** The schedules in the order in which they will run. Each is listed once, however many of its starts have passed. */
-  waiting: z.array(z.object({ name: z.string(), dueAtMs: z.number() })).readonly(),
+  waiting: z.array(startSchema).readonly(),
+  /** The start that has its turn, until its run has begun or is refused. Its run is the one that follows `previousRun`. */
+  starting: startSchema.extend({ previousRun: z.string().optional() }).optional(),
 });
 
+export type QueuedStart = Readonly<z.infer<typeof startSchema>>;
 export type ScheduleQueue = Readonly<z.infer<typeof queueSchema>>;
 
-/** A damaged file counts as an empty queue, because it must not stop all later starts. */
+/** The first journal entry ends a start's turn. No second write is needed for that, so a kill can neither lose nor repeat the start. */
 export async function readScheduleQueue(store: StateStore): Promise<ScheduleQueue> {
-  const text = await store.read(path);
+  const { starting, ...queue } = parseQueue(await store.read(path));
+  return starting !== undefined && starting.previousRun === (await listRuns(store)).at(-1) ? { ...queue, starting } : queue;
+}
+
+/** A damaged file counts as an empty queue, because it must not stop all later starts. */
+function parseQueue(text: string | undefined): ScheduleQueue {
   try {
     return queueSchema.safeParse(JSON.parse(text ?? 'null')).data ?? { waiting: [] };
   } catch (error) {

@@ -7,13 +7,16 @@ import { timerUnitQuery } from '../../clients/linux/timer-schedule.ts';
 import { applyRunSchedule, findSchedule, hasNamedSchedules } from '../../config/schedules.ts';
 import { pausedRunNeedsOperator, type RunTrigger } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { Finding } from '../../model/run/finding.ts';
 import { getScheduleName, type RunSchedule } from '../../model/run/run-schedule.ts';
+import type { StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { findUnfinishedRun } from '../journal/stored-runs.ts';
+import { findUnfinishedRun, listRuns } from '../journal/stored-runs.ts';
 import { readCancelRequest } from '../lifecycle/control-requests.ts';
 import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from '../safety/time-left.ts';
 import { mayHaveRequestedStart, addDueStarts, decideTimerStart, getCountedSinceMs, type UnfinishedRunFacts } from './due-starts.ts';
+import { findInterruptionBlocker, requeueInterruptedStart } from './interrupted-start.ts';
 import { deleteScheduleQueue, nextStartMarkerPath, readScheduleQueue, saveScheduleQueue } from './queue.ts';
 
 export type ScheduleTurn =
@@ -22,6 +25,8 @@ export type ScheduleTurn =
       readonly kind: 'proceed';
       /** The settings of the named schedule whose run the timer begins. */
       readonly schedule?: RunSchedule;
+      /** If this is set, the start must be refused for this reason. */
+      readonly refusal?: Finding;
       /** If this is set, the paused run stays as it is, and these schedules wait for it. */
       readonly heldUp?: readonly string[];
     };
@@ -35,15 +40,26 @@ export async function takeScheduleTurn(runtime: Runtime, trigger: RunTrigger): P
   const nowMs = clock.now();
   const activeRun = unfinished?.phase === 'running' ? unfinished : undefined;
   const sinceMs = getCountedSinceMs(config, nowMs, trigger.kind === 'timer', activeRun?.beganAtMs);
-  const update = addDueStarts(await readScheduleQueue(store), config, sinceMs, nowMs);
+  const stored = await readScheduleQueue(store);
+  const { queue, due } = addDueStarts(stored, config, sinceMs, nowMs);
+  const interrupted = stored.starting && findSchedule(config, stored.starting.name) && stored.starting;
+  const update = { queue: interrupted === undefined ? queue : requeueInterruptedStart(queue, interrupted), due };
   const decision = trigger.kind === 'timer' ? decideTimerStart(update, unfinished && (await describeRun(runtime, unfinished))) : undefined;
   const taken = decision?.kind === 'begin' ? decision.schedule : decision?.kind === 'resume' ? decision.usesStartOf : undefined;
   const waiting = update.queue.waiting.filter(({ name }) => name !== taken);
-  await saveScheduleQueue(store, { ...update.queue, waiting });
+  const begun = decision?.kind === 'begin' ? update.queue.waiting.find(({ name }) => name === taken) : undefined;
+  const starting = begun && { ...begun, previousRun: (await listRuns(store)).at(-1) };
+  await saveScheduleQueue(store, { ...update.queue, waiting, starting });
   if (decision?.kind === 'not-due') return decision;
   if (decision?.kind === 'held-up') return { kind: 'proceed', heldUp: waiting.map(({ name }) => name) };
   const schedule = decision?.kind === 'begin' ? findSchedule(config, decision.schedule)?.settings : undefined;
-  return { kind: 'proceed', ...omitUndefined({ schedule }) };
+  return { kind: 'proceed', ...omitUndefined({ schedule, refusal: begun && findInterruptionBlocker(begun) }) };
+}
+
+/** Ends the turn of a start that was refused, skipped or cancelled. The caller must hold the run lock. */
+export async function endScheduleTurn(store: StateStore): Promise<void> {
+  const { starting, ...queue } = await readScheduleQueue(store);
+  if (starting !== undefined) await saveScheduleQueue(store, queue);
 }
 
 /** Right after the last named schedule was removed, a start that was requested for it must not be taken for the default schedule's. */
@@ -90,7 +106,8 @@ export async function requestNextScheduleTurn({ config, ports }: Runtime, stop: 
     const asksTimer = queue.waiting.length > 0 && !isLeaving;
     const isTimerOff = asksTimer && !(await runQuery({ shell, host: { name: 'this node', own: true } }, timerUnitQuery)).isActive;
     const waiting = isTimerOff ? [] : queue.waiting;
-    await saveScheduleQueue(store, { ...queue, waiting });
+    // A start that has failed with an error is left to the next process, so it never requests a start for itself.
+    await saveScheduleQueue(store, { ...queue, waiting, starting: isTimerOff ? undefined : stored.starting });
     if (waiting.length > 0 && !isLeaving && unfinished === undefined) await store.write(nextStartMarkerPath, '');
     return waiting.map(({ name }) => name);
   } finally {

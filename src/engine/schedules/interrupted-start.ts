@@ -1,0 +1,23 @@
+/** Decides what becomes of a schedule's start if the service ends, for example by a kill, before the run has begun or was refused. */
+import type { Finding } from '../../model/run/finding.ts';
+import type { QueuedStart, ScheduleQueue } from './queue.ts';
+
+const maxInterruptions = 3;
+const findCauseAdvice = 'find the cause, such as a lack of memory: journalctl -u proxroll';
+
+/** Puts the start at the end of the queue, so that it cannot starve the others. A newer start of its schedule takes its place. */
+export function requeueInterruptedStart(queue: ScheduleQueue, { name, dueAtMs, interruptions = 0 }: QueuedStart): ScheduleQueue {
+  const newer = queue.waiting.find((entry) => entry.name === name);
+  const others = queue.waiting.filter((entry) => entry !== newer);
+  return { ...queue, waiting: [...others, newer ?? { name, dueAtMs, interruptions: interruptions + 1 }] };
+}
+
+/** Returns the reason to refuse a start that has been interrupted too often. */
+export function findInterruptionBlocker({ interruptions = 0 }: QueuedStart): Finding | undefined {
+  if (interruptions < maxInterruptions) return undefined;
+  return createFinding(`the service ended ${interruptions} times before the run had begun, so this start is given up`);
+}
+
+function createFinding(headline: string): Finding {
+  return { check: 'lock', severity: 'blocker', subject: 'cluster', headline, evidence: '', advice: findCauseAdvice };
+}
