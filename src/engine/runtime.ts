@@ -200,6 +200,12 @@ export interface MachinePatchStage {
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
 }
 
+/** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
+export interface PatchDurationEstimate {
+  readonly what: string;
+  readonly ms: number;
+}
+
 export interface RecoveryProbeTarget {
   readonly subject: string;
   readonly expected: readonly string[];
@@ -284,6 +290,8 @@ export interface NodePatchStage {
    * @param awaitsReturn - Waits briefly for the containers that the HA manager is still to restart, because no later process will see them.
    */
   recordHaActivity(context: RunContext, awaitsReturn?: boolean): Promise<void>;
+  /** Estimates how long a node's turn in this plan takes. */
+  estimateTurn(node: string, plan: Plan, context: RunContext): Promise<readonly PatchDurationEstimate[]>;
   /** Lists the guests that the HA manager has given up, when a run is cancelled. */
   listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */

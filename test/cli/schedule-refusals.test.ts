@@ -55,9 +55,10 @@ function killBeforeRun(program: SimulatedProgram): Promise<void> {
 const passDay = ({ clock }: SimulatedProgram) => clock.drive(clock.sleep(86_400_000), 2 * 86_400_000);
 const readStatus = async (program: SimulatedProgram) => (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
 
-test('a start that is killed before its run has begun is repeated at the next start of the timer', async () => {
+test('a start that is killed before its run has begun is shown, and repeated at the next start of the timer', async () => {
   const program = await createProgram('targets: wiki');
   await killBeforeRun(program);
+  assert.match(await readStatus(program), /Schedule first .* not started: .* the timer's next start repeats it.* Schedule second/);
   await passDay(program);
   assert.deepEqual(await fireTimer(program), [0, 0]);
   assert.deepEqual(countPending(program), [1, 0, 0]);
@@ -89,6 +90,25 @@ test('a start that is killed again and again lets the others go first, and is re
   assert.match(await readStatus(program), /not started: .* the service ended 3 times before the run had begun/);
   await passDay(program);
   assert.deepEqual(await fireTimer(program), [0]);
+});
+
+for (const [target, machine] of [
+  ['wiki', 'ct 110 \\(wiki\\)'],
+  ['pve1', 'pve1'],
+])
+  test(`a schedule whose longest window is too short for ${target} is refused, keeps its approval, and holds up no other`, async () => {
+    const program = await createProgram(`targets: ${target}, reboot: always, windows: sun 04:00-04:02, timer: approved-plans`);
+    assert.equal((await program.calls(['approve', '--yes', '--schedule', 'first'])).exit, 0);
+    assert.deepEqual(await fireTimer(program), [3, 0]);
+    assert.deepEqual(countPending(program), [1, 1, 0]);
+    assert.match(await readStatus(program), new RegExp(`approval: plan .* no maintenance window is long enough for ${machine}`));
+  });
+
+test('a run with --now ignores that the windows of its schedule are too short', async () => {
+  const program = await createProgram('targets: wiki, reboot: always, windows: sun 04:00-04:02');
+  program.world.node('pve1').sickUnits.delete('proxroll.timer');
+  assert.equal((await program.calls(['run', '--yes', '--now', '--schedule', 'first'])).exit, 0);
+  assert.deepEqual(countPending(program), [1, 0, 1]);
 });
 
 test('the settings of a missing guest block only the schedules that would patch a guest without them', async () => {

@@ -27,7 +27,7 @@ import {
 import { isRestartStep, isUnverifiedSinceSnapshot, mustFinishBeforePause, wasVerifiedWithoutRestart } from './turn-progress.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
 import type { MachinePatchStage } from '../runtime.ts';
-import { assertEnoughTimeToPatchMachine } from '../safety/time-left.ts';
+import { assertEnoughTimeToPatchMachine, estimateMachineTurn } from '../safety/time-left.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
@@ -199,9 +199,7 @@ async function runTurn(
   if (hasTurnBegun(node, context) && context.state().pauses.length > 0) await stage.admitResumedTurn?.(machinePlan, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
-    // The estimate is doubled, because about 95 % of machines take no more than twice their usual time.
-    const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
-    assertEnoughTimeToPatchMachine(node, [{ what: 'based on typical step durations:', ms }], context);
+    assertEnoughTimeToPatchMachine(node, estimateMachineTurn(steps), context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachinePatchSteps(node, context.state()).upgrade, restarts, context);

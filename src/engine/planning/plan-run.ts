@@ -29,6 +29,7 @@ import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
+import { listShortWindowFindings } from '../schedules/short-windows.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
@@ -52,7 +53,10 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const state = context.state();
   const { run, only } = state;
   const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
-  const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) });
+  const findings = [
+    ...runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) }),
+    ...(await listShortWindowFindings(plan, context)),
+  ];
   const [hold, approval] = [
     await readClusterHoldForScheduledRun(trigger, runtime),
     await readApprovedPlan(ports.store, getScheduleName(state)),

@@ -1,6 +1,7 @@
 /** Checks whether another machine can be patched before the maintenance window closes and before the run reaches its time limit. */
 import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { measureUnpausedMs } from '../../model/time/age.ts';
@@ -12,15 +13,10 @@ import {
   type MaintenanceWindowStatus,
 } from '../../model/time/maintenance-window.ts';
 import type { RunContext } from '../run-context.ts';
+import type { PatchDurationEstimate } from '../runtime.ts';
 import { readTimeline } from '../journal/timeline.ts';
 
 const nextWindowHint = 'proxroll.timer will resume the run in the next window; to continue outside the windows: proxroll resume --now';
-
-/** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
-export interface PatchDurationEstimate {
-  readonly what: string;
-  readonly ms: number;
-}
 
 /**
  * Checks that there is enough time left to patch the machine.
@@ -30,8 +26,7 @@ export interface PatchDurationEstimate {
 export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
   const state = context.state();
-  const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
-  const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
+  const { neededMs, needed } = summarizeEstimates(parts);
   assertWindowOpen(`${machine} was not started`, context);
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
@@ -49,6 +44,24 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       advice:
         'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
+}
+
+function summarizeEstimates(parts: readonly PatchDurationEstimate[]): { readonly neededMs: number; readonly needed: string } {
+  const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
+  const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
+  return { neededMs, needed };
+}
+
+/** The estimate is doubled, because about 95 % of machines take no more than twice their usual time. */
+export function estimateMachineTurn(steps: readonly MachineStep[]): readonly PatchDurationEstimate[] {
+  return [{ what: 'based on typical step durations:', ms: steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0) }];
+}
+
+/** Returns `undefined` if the longest window can hold the turn. At least one window must be configured. */
+export function explainWindowsTooShort(parts: readonly PatchDurationEstimate[], config: Config, nowMs: number): string | undefined {
+  const { neededMs, needed } = summarizeEstimates(parts);
+  const longestMs = getLongestWindowMinutes(parseConfiguredWindows(config), nowMs) * 60_000;
+  return neededMs <= longestMs ? undefined : `${needed}, but the longest window has only ${formatDuration(longestMs)}`;
 }
 
 function formatShortWindowAdvice(neededMs: number, config: Config, nowMs: number): string {

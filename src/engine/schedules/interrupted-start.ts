@@ -1,5 +1,6 @@
 /** Decides what becomes of a schedule's start if the service ends, for example by a kill, before the run has begun or was refused. */
 import type { Finding } from '../../model/run/finding.ts';
+import type { FailedScheduleStart } from '../../model/run/schedule-status.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 
 const maxInterruptions = 3;
@@ -16,6 +17,13 @@ export function requeueInterruptedStart(queue: ScheduleQueue, { name, dueAtMs, i
 export function findInterruptionBlocker({ interruptions = 0 }: QueuedStart): Finding | undefined {
   if (interruptions < maxInterruptions) return undefined;
   return createFinding(`the service ended ${interruptions} times before the run had begun, so this start is given up`);
+}
+
+/** Call this only while the service is inactive, because the start is otherwise still in progress. */
+export function describeInterruptedStart({ starting }: ScheduleQueue, schedule: string): FailedScheduleStart | undefined {
+  if (starting?.name !== schedule) return undefined;
+  const finding = findInterruptionBlocker({ ...starting, interruptions: (starting.interruptions ?? 0) + 1 });
+  return { state: 'interrupted', atMs: starting.dueAtMs, findings: [finding ?? createFinding("the timer's next start repeats it")] };
 }
 
 function createFinding(headline: string): Finding {

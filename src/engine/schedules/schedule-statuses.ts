@@ -17,6 +17,7 @@ import { readLastStartAttempt } from '../lifecycle/last-start.ts';
 import { readApproval } from '../planning/approval.ts';
 import { getConfiguredWindowStatus } from '../safety/time-left.ts';
 import { describeRunIfHolding, findScheduleOfRun } from './holding-run.ts';
+import { describeInterruptedStart } from './interrupted-start.ts';
 import { readScheduleQueue } from './queue.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
@@ -36,7 +37,7 @@ export async function readScheduleStatuses(
   const headers = await listRunHeaders(store);
   const newest = await readNewestState(store, headers);
   const holdingRun = newest && describeRunIfHolding(newest);
-  const { waiting } = await readScheduleQueue(store);
+  const queue = await readScheduleQueue(store);
   const { schedulesSinceMs = {} } = await readMetricsHistory(store);
   // A successful run of everything, such as `proxroll run` after a refused start, makes up for every schedule.
   const fullRuns = headers.filter((header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true);
@@ -63,19 +64,20 @@ export async function readScheduleStatuses(
         nextRunAtMs,
         missesWindow:
           nextRunAtMs !== undefined && getConfiguredWindowStatus(own, nextRunAtMs).kind === 'closed' ? (true as const) : undefined,
-        queuedSinceMs: waiting.find((entry) => entry.name === name)?.dueAtMs,
+        queuedSinceMs: queue.waiting.find((entry) => entry.name === name)?.dueAtMs,
         lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive)),
         lastSuccessAtMs,
         staleAtMs: dueAtMs === undefined ? undefined : dueAtMs + staleGraceMs,
         approval: requiresApproval ? await readApproval(store, name) : undefined,
         notStarted:
-          start?.trigger === 'timer' && !isMadeUpFor
+          (isServiceActive ? undefined : describeInterruptedStart(queue, name)) ??
+          (start?.trigger === 'timer' && !isMadeUpFor
             ? {
                 state: start.state === 'waiting' && !isServiceActive ? ('interrupted' as const) : start.state,
                 atMs: start.atMs,
                 findings: start.findings,
               }
-            : undefined,
+            : undefined),
         heldUpBy: holdingRun !== undefined && isScheduleHeldUp(name, holdingRun) ? holdingRun : undefined,
       }),
     };

@@ -22,6 +22,7 @@ import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
 import { listFinalNodeProblems } from './steps/patched-nodes.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
+import { estimateNodeTurn } from './rollout/time-budget.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 
 export const pveStage: NodePatchStage = {
@@ -56,6 +57,7 @@ export const pveStage: NodePatchStage = {
   listFinalNodeProblems,
   listFailedHaGuests,
   recordHaActivity,
+  estimateTurn: estimateNodeTurn,
   readVotes: readQuorumVotes,
   planRevertSteps,
   planRevertStepsAtPause,

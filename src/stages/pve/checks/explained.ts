@@ -20,7 +20,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
   },
   'config-names': {
     means:
-      '`nodes`, `guests`, a hook or `--node` names a node or guest that does not exist. If the name is mistyped, the setting does not apply to the intended machine. A tag, pool or type that no guest has is a warning. Two tags of a guest may also select entries under `guests.patch` that disagree.',
+      '`nodes`, `guests`, a hook or `--node` names a node or guest that does not exist. If the name is mistyped, the setting does not apply to the intended machine. A tag, pool or type that no guest has is a warning. So are the settings of a missing guest under `guests.patch`, if no guest of the run lacks them. Two tags of a guest may also select entries under `guests.patch` that disagree.',
     fix: 'Correct the name, or remove it if the machine no longer exists. If tags disagree, add an entry for the guest itself.',
   },
   lock: {
@@ -29,7 +29,8 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'rol
     more: 'A run keeps renewing its cluster lock. If it stops doing so, the lock expires after two minutes. The lock of a drained node never expires. If the journal of that drain is lost, `proxroll undrain NODE` or `proxroll cancel` releases it.',
   },
   window: {
-    means: 'No maintenance window (`windows`) is open, or the node would not finish before the window closes.',
+    means:
+      'No maintenance window (`windows`) is open, or the node would not finish before the window closes. A named schedule is also refused if its longest window is too short for its first machine.',
     fix: 'Wait for the next window, or change `windows`. For an urgent update, `proxroll run --now` ignores the windows for one run.',
   },
   quorum: {

@@ -1,4 +1,6 @@
 /** Decides whether there is enough time left to patch another node, based on how long that usually takes. */
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { Plan } from '../../../model/plan/plan.ts';
 import { formatBytes } from '../../../model/text/format.ts';
 import {
   getEvacuatedMemoryBytes,
@@ -9,8 +11,9 @@ import {
 import type { RunContext } from '../../../engine/run-context.ts';
 import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
+import type { PatchDurationEstimate } from '../../../engine/runtime.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assertEnoughTimeToPatchMachine, getConfiguredWindowStatus, type PatchDurationEstimate } from '../../../engine/safety/time-left.ts';
+import { assertEnoughTimeToPatchMachine, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
 
 /** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
@@ -21,11 +24,17 @@ const defaultTurnDurationMs = 30 * 60_000;
  * @throws PauseError with the code `window.closed` or `run.deadline` if patching would not finish in time.
  */
 export async function assertEnoughTimeToPatchNode(node: string, context: RunContext): Promise<void> {
-  assertEnoughTimeToPatchMachine(
-    node,
-    estimateNodePatchPhaseDurations(context.state(), node, await readEarlierRuns(context.runtime.ports.store, context.state().run)),
-    context,
-  );
+  assertEnoughTimeToPatchMachine(node, await estimateNodeTurn(node, context.state().plan, context), context);
+}
+
+/** @param plan - The run's plan, which need not be in the journal yet. */
+export async function estimateNodeTurn(
+  node: string,
+  plan: Plan | undefined,
+  context: RunContext,
+): Promise<readonly PatchDurationEstimate[]> {
+  const state = { ...context.state(), ...omitUndefined({ plan }) };
+  return estimateNodePatchPhaseDurations(state, node, await readEarlierRuns(context.runtime.ports.store, state.run));
 }
 
 /**

@@ -1,0 +1,38 @@
+/** Refuses a named schedule whose run could never start its first machine. The run would pause for good, and hold up all schedules. */
+import { getSharedSettingKey } from '../../config/schedules.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import type { RunContext } from '../run-context.ts';
+import type { PatchDurationEstimate } from '../runtime.ts';
+import { estimateMachineTurn, explainWindowsTooShort } from '../safety/time-left.ts';
+
+export async function listShortWindowFindings(plan: Plan, context: RunContext): Promise<readonly Finding[]> {
+  const { config, ports } = context.runtime;
+  if (config.runSchedule === undefined || config.windows.length === 0) return [];
+  const first = await estimateFirstTurn(plan, context);
+  const evidence = first && explainWindowsTooShort(first.parts, config, ports.clock.now());
+  if (first === undefined || evidence === undefined) return [];
+  return [
+    {
+      check: 'window',
+      severity: 'blocker',
+      subject: 'cluster',
+      headline: `no maintenance window is long enough for ${first.machine}`,
+      evidence,
+      advice: `make a window longer in ${getSharedSettingKey(config, 'windows')}; or ignore the windows once: proxroll run --schedule ${config.runSchedule.name} --now`,
+    },
+  ];
+}
+
+async function estimateFirstTurn(
+  plan: Plan,
+  context: RunContext,
+): Promise<{ readonly machine: string; readonly parts: readonly PatchDurationEstimate[] } | undefined> {
+  const {
+    nodePlans: [nodePlan],
+    machines = [],
+  } = plan;
+  const machinePlan = nodePlan === undefined ? machines[0] : machines.find(({ beforeNodes }) => beforeNodes === true);
+  if (machinePlan !== undefined) return { machine: machinePlan.node, parts: estimateMachineTurn(machinePlan.steps) };
+  return nodePlan && { machine: nodePlan.node, parts: await context.runtime.stages.nodes.estimateTurn(nodePlan.node, plan, context) };
+}
