@@ -19,6 +19,7 @@ export interface NodeDamage extends BrokenPart {
 interface SampledWorld extends SimHosts {
   readonly storages: SimStorages;
   readonly ceph: SimCeph;
+  readonly controllers: readonly { joins(node: SimNode, other: SimNode, link: number): boolean }[];
 }
 
 export class SimDamageLog {
@@ -45,12 +46,15 @@ export class SimDamageLog {
   }
 }
 
-function listBrokenParts(node: SimNode, { storages, ceph }: SampledWorld): readonly BrokenPart[] {
+function listBrokenParts(node: SimNode, { storages, ceph, nodes, controllers }: SampledWorld): readonly BrokenPart[] {
   const name = (kind: BrokenPart['kind'], names: readonly (string | number)[]) => names.map((one) => ({ kind, name: String(one) }));
   const lostStorages = [...node.missingStorages].filter((id) => storages.allowedOn(node).some((storage) => storage.id === id));
   const failedUnits = [...node.sickUnits].flatMap(([unit, state]) => (state === 'failed' ? [unit] : []));
   const downLinks = node.links.filter((link) => node.downLinks.has(link));
-  const deadLinks = [...node.deadCorosyncLinks].filter((link) => link < node.corosyncLinks);
+  // A link that is cabled to no other node cannot get worse.
+  const isCabled = (link: number): boolean =>
+    nodes.some((other) => other !== node && controllers.every((controller) => controller.joins(node, other, link)));
+  const deadLinks = [...node.deadCorosyncLinks].filter((link) => link < node.corosyncLinks && isCabled(link));
   const osds = ceph.daemons.on(node.name).filter(({ type, state }) => type === 'osd' && (node.osdsDown || state === 'failed'));
   return [
     ...name('storage', lostStorages),
