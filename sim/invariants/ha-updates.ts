@@ -16,6 +16,11 @@ function listViolations(run: RunHistory['journal'], history: RunHistory): readon
     const { node } = event;
     const began = run.filter((entry) => entry.event.type === 'steps.planned' && entry.event.wave === `before:${node}`).at(-1);
     if (began === undefined || getConfigAt(history, began.atMs).drain === 'always') return [];
+    // A version that is rejected during the turn may have been the reason for its drain.
+    const wasReduced = run.some(
+      (entry) => entry.event.type === 'step.done' && entry.event.step === `pve/${node}/upgrade` && entry.event.installed !== undefined,
+    );
+    if (wasReduced) return [];
     const during = facts.slice(began.at, endedAt);
     const changes = during.flatMap(({ event: fact, index }) =>
       fact.type === 'package.changed' && fact.node === node ? [{ name: fact.name, index }] : [],
