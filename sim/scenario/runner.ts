@@ -197,6 +197,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return;
       case 'resumes':
       case 'abandons': {
+        // `proxroll resume` changes nothing while the service is active, so it cannot withdraw a cancellation that is under way.
+        if (action.kind === 'resumes' && cancellation !== undefined && agent.alive) return;
         const store = agent.disk.open();
         void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(() => {
           recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
