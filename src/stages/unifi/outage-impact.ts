@@ -81,7 +81,9 @@ function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: Net
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
     why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
-    remedy: 'once those nodes appear in the UniFi client list, run proxroll run --stage unifi; alternatively, restart the device by hand',
+    // A link on other equipment never appears in the client list, so waiting helps only in the second case.
+    remedy:
+      'restart the device by hand if those links do not run through UniFi devices; otherwise wait until they appear in the UniFi client list, then run proxroll run --stage unifi',
   };
 }
 

@@ -172,7 +172,7 @@ for (const [title, canaries] of [
 ])
   test(`the update waits if the canary ${title}`, async () => {
     const result = await run(`${qemuDue}config: { guests: { canaries: { ${canaries} } } }\nexpect: { run: blocked }`);
-    assert.equal(getBlockers(result)?.[0], 'no canary can try pve-qemu-kvm 10.2.1-1 before the other nodes are patched');
+    assert.equal(getBlockers(result)?.[0], 'no canary VM can try pve-qemu-kvm 10.2.1-1 before the other nodes are patched');
   });
 
 test('a missing canary does not hold up other updates', async () => {

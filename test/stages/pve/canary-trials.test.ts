@@ -125,7 +125,7 @@ do: [${regression('start', 'qemu-server', '9.1.9')}, ${rollback}]
 expect: { run: blocked, nodes: { pve3: { packages-pending: 3 } } }`,
     several,
   );
-  assert.match(history.printed, /no canary can try qemu-server 9\.1\.9 .*proxroll rollback pve2 --package qemu-server/);
+  assert.match(history.printed, /no canary VM can try qemu-server 9\.1\.9 .*proxroll rollback pve2 --package qemu-server/);
 });
 
 test('does not pass a canary that has not answered since its node got the update', async () => {

@@ -118,18 +118,24 @@ function describeOutage(outage: StorageOutage, node: string, context: PreflightC
   const servers = [
     ...new Set(listStorageServers(context.cluster).flatMap(({ storage, server }) => (storages.includes(storage) ? [server] : []))),
   ];
-  const describe = (guests: readonly GuestFacts[], severity: FindingWithoutCheckName['severity'], fate: string) => ({
+  const describe = (
+    guests: readonly GuestFacts[],
+    severity: FindingWithoutCheckName['severity'],
+    fate: string,
+    format = formatShortList,
+  ) => ({
     severity,
     subject: node,
     headline: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${during}`,
-    evidence: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
+    evidence: `its server is ${formatList(servers)}; ${format(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
   });
   const [stalled, accepted] = [withFate('stalled'), withFate('accepted')];
   // Guests on the rebooting node itself are left out here, because the plan already lists them as being stopped.
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
   const findings: readonly (FindingWithoutCheckName | false)[] = [
-    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), advice: formatSuggestedFixes(fixes), fixes },
+    // The blocker names every guest, because the administrator may have to stop each of them.
+    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang', formatList), advice: formatSuggestedFixes(fixes), fixes },
     accepted.length > 0 && {
       ...describe(accepted, 'warning', 'will hang'),
       advice:

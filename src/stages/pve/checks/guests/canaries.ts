@@ -20,11 +20,12 @@ import {
   listStoragesPossiblyServed,
   suggestNamingStorageServer,
 } from '../../../../gates/unidentified-storages.ts';
-import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../../../../model/guests/guest.ts';
 import { guestKinds } from '../../../../model/packages/guest-runtime.ts';
 import type { PackageVersion } from '../../../../model/plan/step.ts';
-import { formatList, formatShortList } from '../../../../model/text/format.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
+import { formatList } from '../../../../model/text/format.ts';
 import { describeUnreadableTrials } from '../nodes/failed-kernels.ts';
 import { willEvacuateGuest, type FindingWithoutCheckName, type PreflightCheck, type PreflightContext } from '../check-context.ts';
 
@@ -111,7 +112,7 @@ function describeCanariesInUse(context: PreflightContext): readonly FindingWitho
           ...(unidentified !== undefined && consumers.length === 0
             ? { evidence: `it may serve ${describeUnidentifiedStorage(unidentified)}`, advice: suggestNamingStorageServer(unidentified) }
             : {
-                evidence: `it provides the storage for ${formatShortList(consumers.map(formatGuestTitle))}`,
+                evidence: `it provides the storage for ${formatList(consumers.map(formatGuestTitle))}`,
                 advice: 'name another guest in guests.canaries, or stop those guests before the run',
               }),
         },
@@ -131,7 +132,14 @@ function checkKind(kind: GuestKind, canaries: readonly Canary[], context: Prefli
   const isInTime = (node: string) => node !== cluster.ownNode || due.length === 1;
   if (listTrials(context).some(({ guest }) => guest.kind === kind && isInTime(guest.node))) return [];
   const nodes = due.map(({ node }) => node).filter(isInTime);
-  return [describeMissingCanary({ kind, updates: first.updates, nodes }, ofKind, cluster)];
+  const needsShutdownPolicy = ofKind.some((canary) => wouldStayAwayAfterDrain(canary, context));
+  return [describeMissingCanary({ kind, updates: first.updates, nodes, needsShutdownPolicy }, ofKind, cluster)];
+}
+
+/** A stopped canary counts too, because the advice is to run it. */
+function wouldStayAwayAfterDrain(canary: Canary, { cluster, config }: PreflightContext): boolean {
+  const guest = canary.state === 'running' ? canary.guest : valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === canary.vmid);
+  return !config.return_guests && guest !== undefined && evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config));
 }
 
 /** A canary that cannot be found counts for both kinds of guest. */
@@ -144,10 +152,12 @@ interface MissingTrial {
   readonly updates: readonly PackageVersion[];
   /** The nodes on which a canary would help. */
   readonly nodes: readonly string[];
+  /** True if a drain would move the canary off such a node, and nothing would bring it back. */
+  readonly needsShutdownPolicy?: boolean;
 }
 
 export function describeMissingCanary(
-  { kind, updates, nodes }: MissingTrial,
+  { kind, updates, nodes, needsShutdownPolicy = false }: MissingTrial,
   canaries: readonly Canary[],
   cluster: ClusterState,
 ): FindingWithoutCheckName {
@@ -163,15 +173,16 @@ export function describeMissingCanary(
     .flatMap((one) => (one.state === 'suspected' ? [one.failure] : []));
   const suspects = suspected.map(toSuspect);
   const [earlier] = suspected;
+  const policy = needsShutdownPolicy ? ', and give it the policy shutdown so that it stays there' : '';
   return {
     severity: 'blocker',
     subject: 'cluster',
-    headline: `no canary can try ${formatPackageVersions(updates)} before the other nodes are patched`,
+    headline: `no canary ${kind === 'qemu' ? 'VM' : 'container'} can try ${formatPackageVersions(updates)} before the other nodes are patched`,
     evidence: [
       ...canaries.map(explain),
       ...(earlier === undefined ? [] : [`suspect since its last failure: ${formatPackageVersions(suspects)}`]),
     ].join('; '),
-    advice: `run a guest of guests.canaries on ${nodes.join(' or ')}${earlier === undefined ? '' : `; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
+    advice: `run a guest of guests.canaries on ${nodes.join(' or ')}${policy}${earlier === undefined ? '' : `; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
     key: { kind: 'canary', names: [kind] },
   };
 }

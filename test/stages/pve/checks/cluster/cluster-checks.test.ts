@@ -674,6 +674,11 @@ testCheck('storage-servers', [
     exported('192.0.2.12', onExport(101, 'pve1'), onExport(102, 'pve2')),
     ['blocker', /pve2 serves storage export, and 2 guests/, /192\.0\.2\.12; vm 101 on pve1 and vm 102 on pve2/, /policy\.101: leave/],
   ],
+  [
+    'a refusal names every guest that must be stopped',
+    exported('192.0.2.12', ...[101, 102, 103, 104, 105, 106].map((vmid) => onExport(vmid, 'pve1'))),
+    ['blocker', /vm 105 on pve1 and vm 106 on pve1/],
+  ],
   ['a node is known by its name too', exported('PVE2.home.arpa', onExport(101, 'pve1')), ['blocker', /a guest with disks on it/]],
   ['another name that begins alike is another machine', exported('pve22', onExport(101, 'pve1')), 'nothing'],
   ['guests with disks elsewhere do not care', exported('192.0.2.12', guest(101)), 'nothing'],
