@@ -41,3 +41,12 @@ test('naming the server of a storage of an unknown type ends that refusal', asyn
   assert.equal(followed.kind, 'followed');
   assert.equal(await findRefusal(followed.site), undefined);
 });
+
+for (const [seed, obstacle] of [
+  [87000027, 'two misplaced canaries, of which one would not return to its node'],
+  [87000093, 'a target node that must be patched on its own first'],
+  [87000148, 'corosync links that the UniFi controller does not list'],
+] as const)
+  test(`advice works for ${obstacle}`, async () => {
+    assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
+  });

@@ -279,8 +279,17 @@ const guestSentences: readonly Sentence[] = [
   ],
   [/stop or shrink ((?:vm|ct) .*)/, (site, { words }) => stopGuests(site, listVmids(words[0] ?? ''))],
   [
-    /run a guest of guests\.canaries on ([\w-]+)/,
+    /run a guest of guests\.canaries on ([\w-]+)(?: or [\w-]+)*/,
     (site, { words: [on = ''], problem }) => editGuests(site, listVmids(problem.evidence), () => ({ on, status: 'running' })),
+  ],
+  [
+    /give it the policy (\w+) so that it stays there/,
+    (site, { words: [policy], problem }) =>
+      listVmids(problem.evidence).reduce(
+        (before, vmid) =>
+          editSetting(editSetting(before, ['guests', 'by_vmid', `${vmid}`], undefined), ['guests', 'policy', `${vmid}`], policy),
+        site,
+      ),
   ],
   [
     /wait until the backup server is idle; .*/,
@@ -305,6 +314,8 @@ function stopGuests(site: ChangedSite, vmids: readonly number[]): ChangedSite {
 }
 
 const clusterSentences: readonly Sentence[] = [
+  // The sentence matches only together with its commands, which the administrator then runs.
+  [/patch \S+ on its own first(?=: (?:«proxroll cancel» )?«proxroll run --node )/, doNothing],
   [/add a quorum device:? «pvecm qdevice setup»/, (site) => editWorld(site, { quorum: { qdevice: {} } })],
   [/remove the device with: «pvecm qdevice remove»/, (site) => editWorld(site, { quorum: {} }), 'destroys'],
   [/make sure that corosync-qdevice is connected and voting on every node \(.*?\)/, connectQdevice],
@@ -369,6 +380,7 @@ const clusterSentences: readonly Sentence[] = [
 ];
 
 const machineSentences: readonly Sentence[] = [
+  [/restart the device by hand if those links do not run through UniFi devices/, doNothing, 'patches-otherwise'],
   [
     /use Windows Update|(patch|upgrade|restart) (it|the machine|the device) by hand|update it with its own tools/,
     doNothing,

@@ -28,6 +28,10 @@ export async function openSite(site: ChangedSite): Promise<SimulatedProgram> {
         ? await program.calls(args, { prompt: () => Promise.resolve('y') }).then(({ exit, err }) => ({ exitCode: exit, stderr: err }))
         : await clock.drive(world.execute(world.node(host), [name, ...args]), 86_400_000);
     if (exitCode !== 0) throw new TypedCommandError(`\`${line}\` fails on ${host}: ${stderr.trim()}`);
+    // A run continues in the service, also across the reboot of its own node.
+    const serviceExit = name === 'proxroll' && args[0] === 'run' ? await program.ends() : undefined;
+    if (serviceExit !== undefined && serviceExit !== 0)
+      throw new TypedCommandError(`\`${line}\` ends with exit code ${serviceExit}: ${program.log.slice(-500)}`);
   }
   // The nodes broadcast a change of state only every few seconds.
   if (site.commands.length > 0) await clock.drive(clock.sleep(30_000), 60_000);
