@@ -1,6 +1,12 @@
 /** Copies what a package manager offers to a node, guest or other machine, including the updates that are withheld or skipped. */
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
-import type { PackageChange, PackageSet, WithheldUpdate } from '../../../src/model/packages/package-set.ts';
+import {
+  isSecuritySelection,
+  isSecurityUpdate,
+  type PackageChange,
+  type PackageSet,
+  type WithheldUpdate,
+} from '../../../src/model/packages/package-set.ts';
 import { matchesPattern } from '../../../src/model/packages/rejection.ts';
 import { placeholderCveIds } from '../../packages/apt-state.ts';
 import type { PackageSpec } from '../../world/spec.ts';
@@ -15,10 +21,14 @@ export function buildPackageSpecs(set: PackageSet, held: readonly string[]): rea
     const older = changes.filter(({ name }) => name === update.name).map(({ to }) => to);
     return { ...buildPackageSpec(update), ...findWithholdingRelation(update, set), ...(older.length === 0 ? {} : { older }) };
   };
+  // With `upgrade: security`, the other updates are in the set only because a selected one needs them.
+  const needs = isSecuritySelection(set) ? changes.filter((change) => !isSecurityUpdate(change)).map(({ name }) => name) : [];
+  const dependent = needs.length === 0 ? undefined : changes.find(isSecurityUpdate);
   return [
     ...changes.map((change) => {
       const newest = withheld.find(({ name }) => name === change.name);
-      return newest === undefined ? buildPackageSpec(change) : buildWithheldSpec(newest);
+      const spec = newest === undefined ? buildPackageSpec(change) : buildWithheldSpec(newest);
+      return change === dependent ? { ...spec, needs: [...(spec.needs ?? []), ...needs] } : spec;
     }),
     ...withheld.filter((update) => !changes.some(({ name }) => name === update.name)).map(buildWithheldSpec),
     // The candidate version of a held package is unknown, so a placeholder is used. It is kept back in any case.
