@@ -30,7 +30,7 @@ export async function observeSpelling(trial: Trial, { config, targets }: Spelled
 
 /**
  * A plan repeats its targets as they were given, the text of a finding names entries of the configuration, and a remedy spells out an entry
- * that does not exist yet. These are left out.
+ * that does not exist yet, or names a line of the file. These are left out.
  */
 async function readPlan(program: SimulatedProgram, targets: readonly string[]): Promise<readonly string[]> {
   const { exit, out } = await program.calls(['plan', '--json', ...targets]);
@@ -39,7 +39,8 @@ async function readPlan(program: SimulatedProgram, targets: readonly string[]): 
   const blockers = findings.filter(({ severity }) => severity === 'blocker').map(({ check, subject }) => `${check} blocks ${subject}`);
   const fields = listFields('plan', plan)
     .filter((line) => !line.startsWith('plan.targets.requested'))
-    .map((line) => line.replace(/, with guests\.patch\.\d+: \{ name: [^,]+, snapshot: false \}/, ''));
+    .map((line) => line.replace(/, with guests\.patch\.\d+: \{ name: [^,]+, snapshot: false \}/, ''))
+    .map((line) => line.replaceAll(/(config\.yaml):\d+/g, '$1'));
   return [`exit code ${exit}`, ...blockers, ...fields, `digest ${digest}`];
 }
 
