@@ -31,6 +31,7 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
     return variant === 'command' ? server : { server, ca_file: path(`${place}ca`), ...access, ...more };
   };
   return {
+    schedules: { [mark('schedule')]: { schedule: ['daily 03:00'], targets: [`tag:${mark('scheduled')}`] } },
     guests: {
       policy: { [`tag:${mark('policy')}`]: 'migrate', [`pool:${mark('pool')}`]: 'leave' },
       patch: {

@@ -23,7 +23,9 @@ const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as con
 const plan = buildTestPlan();
 const digest = 'e1ff2239af0f';
 const approval = { digest, plan };
-const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ changes: [] }) })] });
+const newerVersion = { name: 'nano', from: '8.4-1', to: '8.4-3', origin: 'Debian' };
+const otherPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ changes: [newerVersion] }) })] });
+const fewerPackages = buildTestPlan({ nodePlans: [buildTestNodePlan({ set: buildPackageSet({ changes: [] }) })] });
 const withReboot = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('upgrade'), buildNodeStep('reboot')] })] });
 
 const finding = (check: string, severity: Finding['severity']): Finding => ({
@@ -69,6 +71,7 @@ const verdicts: Readonly<Record<string, readonly [Partial<RunAdmissionRequest>, 
   'the approved plan': [{ config: approvedPlans, approval }, 'admit'],
   'the approved plan when it is no longer kept': [{ config: approvedPlans, approval: { digest } }, 'admit'],
   'other packages than approved': [{ config: approvedPlans, approval, plan: otherPackages }, 'blocked'],
+  'fewer packages than approved': [{ config: approvedPlans, approval, plan: fewerPackages }, 'admit'],
   'other packages with continue': [{ config: continueOnChange, approval, plan: otherPackages }, 'admit'],
   'other packages with continue when the approved plan is lost': [
     { config: continueOnChange, approval: { digest }, plan: otherPackages },
@@ -152,7 +155,7 @@ test('says how to approve, and what has changed since an approval', () => {
     kind: 'blocked',
     findings: [warning, { ...refusal, headline: 'no plan is approved for the timer', evidence: '' }],
   });
-  assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: otherPackages } }), {
+  assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: fewerPackages } }), {
     kind: 'blocked',
     findings: [
       {

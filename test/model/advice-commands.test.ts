@@ -61,7 +61,13 @@ const proseWords = toSet(
   'a add cannot change connect correct either first install it its load move nothing on once release run take update without',
 );
 /** Values complete these commands when the message is built, so the source alone does not show them. */
-const completedAtRunTime = ['on 9: diff 9 9', 'proxroll 9config check', 'on the machine: qm upgrade', 'to plan it again: proxroll 9'];
+const completedAtRunTime = [
+  'on 9: diff 9 9',
+  'proxroll 9config check',
+  'on the machine: qm upgrade',
+  'to plan it again: proxroll 9',
+  'then: proxroll run9',
+];
 /** These name an option or a setting, not a command. */
 const withoutCommand = ['option: proxroll --debug', 'node: guests.policy'];
 
