@@ -72,7 +72,7 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
   const reservedKeys = listReservedKeyPaths(value).map((path) => ({ ...findPosition(path, 'key'), what: reservedKeyMessage }));
   const textProblems = [...yaml.problems, ...reservedKeys];
   if (parsed.success && textProblems.length === 0) {
-    const { origins } = translateOldSpellings(value);
+    const { origins, repeats } = translateOldSpellings(value);
     // An entry such as `nodes.pve3` may exist only because an old key sets something in it.
     const findOriginBelow = (path: readonly string[]) =>
       getValueAtPath(rawValue, path) === undefined
@@ -81,6 +81,10 @@ export function parseConfigText(text: string, file: string): LoadedConfig {
     const source = {
       file,
       findKeyPosition: (path: readonly string[]) => findPosition(findOriginBelow(path)?.written ?? findWrittenPath(path, origins), 'key'),
+      listRepeats: (path: readonly string[]) =>
+        repeats
+          .filter(({ current }) => current.join('.') === path.join('.'))
+          .map(({ written }) => ({ key: written.join('.'), line: findPosition(written, 'key').line })),
       hasKey: (path: readonly string[]) => getValueAtPath(rawValue, path) !== undefined || findOriginBelow(path) !== undefined,
     };
     return { config: { ...resolveMachineReferences(parsed.data), [configSourceKey]: source } };

@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseConfigText } from '../../src/config/load.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
-import { findConfigKeyPosition, formatConfigKeyWithLocation, isSetInConfigFile } from '../../src/config/source.ts';
+import {
+  findConfigKeyPosition,
+  formatConfigKeyWithLocation,
+  isSetInConfigFile,
+  listConfigKeysWithLocation,
+} from '../../src/config/source.ts';
 
 function load(text: string): Config {
   const loaded = parseConfigText(text, '/c.yaml');
@@ -27,4 +32,13 @@ test('knows no position for a configuration that was not read from a file', () =
   const config: Config = configSchema.parse({ reboot: 'always' });
   assert.equal(isSetInConfigFile(config, ['reboot']), false);
   assert.deepEqual(findConfigKeyPosition(config, ['reboot']), {});
+});
+
+test('names both places of a setting that is written in its old and its current spelling', () => {
+  const config = load('guests:\n  by_vmid: { 101: restart, 102: restart }\n  policy: { 101: restart }\n');
+  assert.deepEqual(listConfigKeysWithLocation(config, ['guests', 'policy', '101']), [
+    'guests.policy.101 (/c.yaml:3)',
+    'guests.by_vmid.101 (/c.yaml:2)',
+  ]);
+  assert.deepEqual(listConfigKeysWithLocation(config, ['guests', 'policy', '102']), ['guests.policy.102 (/c.yaml:2)']);
 });

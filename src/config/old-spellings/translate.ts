@@ -21,14 +21,17 @@ interface Translation {
   /** The problems in the old keys, at the paths where they were written. */
   readonly issues: readonly z.core.$ZodRawIssue[];
   readonly origins: readonly SettingOrigin[];
+  /** The old keys that repeat the value which the setting already has. */
+  readonly repeats: readonly SettingOrigin[];
 }
 
 /** Returns a copy of the unvalidated configuration in today's spelling. */
 export function translateOldSpellings(written: unknown, context: z.core.ParseContextInternal = {}): Translation {
-  if (!isMapping(written)) return { value: written, issues: [], origins: [] };
+  if (!isMapping(written)) return { value: written, issues: [], origins: [], repeats: [] };
   const draft = new ConfigDraft(written);
   const issues: z.core.$ZodRawIssue[] = [];
   const origins: SettingOrigin[] = [];
+  const repeats: SettingOrigin[] = [];
   for (const { key, old, current } of oldValues) if (written[key] === old) draft.set([key], current);
   for (const key of oldKeys)
     for (const path of expandPath(key.path, written)) {
@@ -43,9 +46,10 @@ export function translateOldSpellings(written: unknown, context: z.core.ParseCon
         const isNew = draft.get(setting.path) === undefined;
         if (!applySetting(draft, setting)) issues.push(describeConflict(origin, input));
         else if (isNew) origins.push(origin);
+        else if (setting.combine === undefined) repeats.push(origin);
       }
     }
-  return { value: draft.root, issues, origins };
+  return { value: draft.root, issues, origins, repeats };
 }
 
 /** Returns false if the configuration says something else in the same place. */
