@@ -6,7 +6,7 @@ import { followAdvice } from './advice-works/administrator.ts';
 import { parseBlockers } from './advice-works/printed-problems.ts';
 import { checkAdviceWorks } from './advice-works/property.ts';
 import { editGuests, editWorld, openSite, type ChangedSite } from './advice-works/site.ts';
-import { generateRandomCluster } from './clusters.ts';
+import { generateRandomCluster, withSchedules } from './clusters.ts';
 
 /** Among other obstacles, these seeds draw a detached disk beside a local one, unequal votes in a pair, and a missing backup. */
 const siteSeeds = [
@@ -49,4 +49,12 @@ for (const [seed, obstacle] of [
 ] as const)
   test(`advice works for ${obstacle}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
+  });
+
+for (const [seed, obstacle] of [
+  [88000001, 'a policy that is written in two spellings'],
+  [88000008, 'a guest that only a run outside the schedule would move'],
+] as const)
+  test(`advice works with schedules for ${obstacle}`, async () => {
+    assert.deepEqual(await checkAdviceWorks(withSchedules(generateRandomCluster(seed), seed), seed), []);
   });

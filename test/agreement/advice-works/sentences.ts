@@ -117,6 +117,8 @@ const configurationSentences: readonly Sentence[] = [
     (site, { words: [places = '', value = ''] }) =>
       editConfigLines(site, places, (line) => line.replace(/: [\w-]+(?=\s*(#|$))/, `: ${value}`)),
   ],
+  // Advice that is printed as one text has its lines to paste in parentheses.
+  [/\(([a-z_][\w.:-]*: [\w-]+(?:; [\w.:-]+: [\w-]+)*)\)/, (site, { words: [lines = ''] }) => appendConfig(site, lines.split('; '))],
   [
     /remove (nodes\.\S+\.receive_guests \(\S+\))/,
     (site, { words: [place = ''] }) =>
