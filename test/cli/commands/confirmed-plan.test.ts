@@ -84,7 +84,7 @@ test("an earlier release's approval does not cover a guest that its plan never n
   program.disk.files.set('approved.json', JSON.stringify({ digest: '0123456789ab', atMs: 0 }));
   program.startedByTimer = true;
   await program.runs();
-  assert.match(program.log.replaceAll(/\s+/g, ' '), /has changed since plan 0123456789ab was approved.*new: pve2: shuts down vm 101/);
+  assert.match(program.log.replaceAll(/\s+/g, ' '), /has changed since plan 0123456789ab was approved.*seen: pve2: shuts down vm 101/);
   assert.deepEqual(program.events, []);
 });
 

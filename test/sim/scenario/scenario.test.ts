@@ -27,7 +27,7 @@ const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[]
   [
     'a trigger that means nothing',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: pve1 explodes\n    kill: agent\n${end}`,
-    /^a\.yaml:4: .*unknown trigger 'pve1 explodes'; valid examples: 'start', 'pve2 is asked to reboot', .*'run paused'/m,
+    /^a\.yaml:4: .*unknown trigger 'pve1 explodes'; valid examples: 'start', 'plan approved', 'pve2 is asked to reboot', .*'run paused'/m,
   ],
   ['an unknown world', `intent: A run must end\nworld: four-nodes\n${end}`, /^a\.yaml:2: world: must be one of three-nodes/m],
   [
