@@ -42,7 +42,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number): rea
   if (notStarted !== undefined) {
     const { state, atMs, findings } = notStarted;
     const [first, ...more] = findings;
-    const cause = { refused: '', waiting: '', interrupted: 'the service stopped while it waited: ' }[state];
+    const cause = { refused: '', waiting: '', interrupted: 'the service was interrupted: ' }[state];
     const others = more.length === 0 ? '' : `, and ${more.length} more`;
     problems.push({
       kind: state === 'waiting' ? 'waiting' : 'not started',
