@@ -3,6 +3,7 @@
  * unknown key is reported with its file and line.
  */
 import { z } from 'zod';
+import type { SkippedMachine } from '../../src/model/plan/plan.ts';
 import { coerceConfigValues } from '../../src/config/parsing/coerce-values.ts';
 import { describeSchemaIssues, schemaParseOptions } from '../../src/config/parsing/schema-problems.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -101,7 +102,9 @@ const skippedMachineSchema = z.strictObject({
   upToDate: z.literal(true).exactOptional(),
   hasSkippedUpdates: z.literal(true).exactOptional(),
   onlyNeedsRestart: z.literal(true).exactOptional(),
-});
+  awaitsNextRestart: z.literal(true).exactOptional(),
+  isExpected: z.literal(true).exactOptional(),
+} satisfies Record<Exclude<keyof SkippedMachine, 'leftByApproval'>, z.ZodType>);
 
 export const scenarioSchema = z.strictObject({
   ...worldSchemaShape,
