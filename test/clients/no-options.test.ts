@@ -274,7 +274,7 @@ const configured = new Set([
 
 /** These functions receive complete commands, or format commands for display. */
 const makers = new Set([
-  ...['readPinnedSimulation', 'simulateWithPins', 'addRejections', 'liftRejections'],
+  ...['readPinnedSimulation', 'simulateWithPins', 'limitToApprovedVersions', 'addRejections', 'liftRejections'],
   ...[
     'readOnlyCommand',
     'mutatingCommand',

@@ -236,9 +236,10 @@ test('starts a run only after a confirmation, and then shows it', { skip }, asyn
     await tab.getByText('Start now').click();
     await tab.getByText('pve2 and pve1 will reboot, one at a time.').waitFor();
     assert.equal(page.asked.length, 0);
+    await tab.locator('[name=reason]:visible').fill('CHG-7');
     await tab.getByRole('button', { name: 'Start the run' }).click();
     await waitForText(tab, '#now .note', 'Starting the run');
-    assert.deepEqual(page.asked[0]?.wish, { wish: 'start', plan: digest });
+    assert.deepEqual(page.asked[0]?.wish, { wish: 'start', plan: digest, reason: 'CHG-7' });
     await writeRun(page.store, toJournalEntries(untilReboot));
     await waitForText(tab, '.node.bad', /^pve2Down for its reboot/);
   });
