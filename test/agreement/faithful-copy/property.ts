@@ -114,6 +114,7 @@ const surpriseFields: readonly string[] = [
   'readOnlyFirmware',
   'shutdownMs',
   'answersAfterMs',
+  'resyncMs',
   // Clients come and go between two commands, because the simulated clock runs on while `rehearse` loads the simulator.
   'work',
   'neverReturns',
