@@ -57,3 +57,14 @@ test('a copy has the reboot that an unused security fix causes', async () => {
   const { disagreements, declared } = await compareWithCopy(cluster);
   assert.deepEqual([...disagreements, ...declared], []);
 });
+
+test('a copy installs the dependencies of a package that only upgrade_also selects', async () => {
+  const pending = [
+    { name: 'pve-manager', to: '9.3.1', needs: ['nvme-cli'] },
+    { name: 'nvme-cli', to: '2.13-2' },
+  ];
+  const world = { name: 'prod', nodes: { pve1: {}, pve2: { pending }, pve3: {} } };
+  const config = 'upgrade: security\nupgrade_also: [pve-*]';
+  const { disagreements, declared } = await compareWithCopy({ name: 'upgrade_also', world, ownNode: 'pve1', config });
+  assert.deepEqual([...disagreements, ...declared], []);
+});

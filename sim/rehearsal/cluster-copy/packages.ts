@@ -1,6 +1,7 @@
 /** Copies what a package manager offers to a node, guest or other machine, including the updates that are withheld or skipped. */
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import {
+  getPackageSpec,
   isSecuritySelection,
   isSecurityUpdate,
   type PackageChange,
@@ -23,12 +24,14 @@ export function buildPackageSpecs(set: PackageSet, held: readonly string[]): rea
   };
   // With `upgrade: security`, the other updates are in the set only because a selected one needs them.
   const needs = isSecuritySelection(set) ? changes.filter((change) => !isSecurityUpdate(change)).map(({ name }) => name) : [];
-  const dependent = needs.length === 0 ? undefined : changes.find(isSecurityUpdate);
+  // If there is no security update, `upgrade_also` has selected one.
+  const isChosen = (change: PackageChange): boolean => set.chosen?.includes(getPackageSpec(change)) === true;
+  const dependent = needs.length === 0 ? undefined : (changes.find(isSecurityUpdate) ?? changes.find(isChosen));
   return [
     ...changes.map((change) => {
       const newest = withheld.find(({ name }) => name === change.name);
       const spec = newest === undefined ? buildPackageSpec(change) : buildWithheldSpec(newest);
-      return change === dependent ? { ...spec, needs: [...(spec.needs ?? []), ...needs] } : spec;
+      return change === dependent ? { ...spec, needs: [...(spec.needs ?? []), ...needs.filter((name) => name !== change.name)] } : spec;
     }),
     ...withheld.filter((update) => !changes.some(({ name }) => name === update.name)).map(buildWithheldSpec),
     // The candidate version of a held package is unknown, so a placeholder is used. It is kept back in any case.
