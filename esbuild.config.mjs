@@ -3,6 +3,7 @@
 // Same sources, same bytes: nothing of the machine, the path or the time gets in.
 import { chmod, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { build } from 'esbuild';
+import { inlineShippedRecipes } from './src/model/recipes/shipped-recipes.mjs';
 import { inlineWebAssets } from './src/web/bundle-assets.mjs';
 
 const { version } = JSON.parse(await readFile('package.json', 'utf8'));
@@ -87,7 +88,7 @@ const bundled = (entry, outfile) => ({
   format: 'esm',
   target: 'node18.19',
   define: { __PROXROLL_VERSION__: JSON.stringify(version) },
-  plugins: [withoutNativeAddons, englishOnly, gaugesOnly, lazySegmenter, inlineWebAssets],
+  plugins: [withoutNativeAddons, englishOnly, gaugesOnly, lazySegmenter, inlineShippedRecipes, inlineWebAssets],
   banner: { js: banner },
   // Names stay as they are, for readable stacks, but for the few that two files share (keepNames would have every function told its name
   // again at each start, 4 MiB of them); comments go, their licences are kept below.

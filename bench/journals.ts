@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import type { RunEvent } from '../src/model/run/event.ts';
 import { toStoredEvent } from '../src/model/stored-names.ts';
 import { buildSupportBundle } from '../src/report/bundle/bundle.ts';
@@ -41,6 +42,7 @@ export const journalReadingBenchmark: Benchmark = {
         platform: 'node',
         format: 'esm',
         target: 'node18.19',
+        plugins: [inlineShippedRecipes],
         logLevel: 'error',
       });
       const status = await measureNodeProcess([program, join(folder, 'state')]);

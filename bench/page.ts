@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import { inventoryPath } from '../src/engine/inventory/inventory-file.ts';
 import { serializeInventory } from '../src/engine/inventory/inventory-format.ts';
 import type { Inventory } from '../src/model/inventory/inventory.ts';
@@ -136,7 +137,7 @@ async function bundlePageServer(folder: string): Promise<string> {
     target: 'node18.19',
     external: ['cpu-features', '*.node'],
     banner: { js: `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);` },
-    plugins: [inlineWebAssets],
+    plugins: [inlineShippedRecipes, inlineWebAssets],
     minifySyntax: true,
     minifyWhitespace: true,
     charset: 'ascii',

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import { runPreflightChecks } from '../src/stages/pve/checks/preflight.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders.ts';
@@ -46,7 +47,16 @@ async function measurePlanningMemory(measured: readonly ClusterSize[]): Promise<
   try {
     const outfile = join(folder, 'plan-once.mjs');
     const source = fileURLToPath(new URL('plan-once.ts', import.meta.url));
-    await build({ entryPoints: [source], outfile, bundle: true, platform: 'node', format: 'esm', target: 'node18.19', logLevel: 'error' });
+    await build({
+      entryPoints: [source],
+      outfile,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      target: 'node18.19',
+      plugins: [inlineShippedRecipes],
+      logLevel: 'error',
+    });
     const figures: Measurement[] = [];
     for (const { nodes, guests } of measured) {
       const { peakBytes } = await measureNodeProcess([outfile, `${nodes}`, `${guests}`]);

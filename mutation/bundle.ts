@@ -3,6 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type BuildOptions } from 'esbuild';
+import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import { isTestFile, root, type Area } from './areas.ts';
 import { MutationError } from './stryker.ts';
 import type { RegisteredTest } from './test-registry.ts';
@@ -56,10 +57,12 @@ export async function writeWorkerBundle(outfile: string): Promise<void> {
   await writeOutput(outfile, await bundle({ entryPoints: [join(root, 'mutation/worker.ts')] }));
 }
 
-async function bundle(input: Pick<BuildOptions, 'stdin' | 'plugins' | 'entryPoints'>): Promise<string> {
-  const { outputFiles } = await build({ ...options, ...input, write: false }).catch((error: unknown) => {
-    throw new MutationError(`Cannot bundle the tests: ${String(error)}`, { cause: error });
-  });
+async function bundle({ plugins = [], ...input }: Pick<BuildOptions, 'stdin' | 'plugins' | 'entryPoints'>): Promise<string> {
+  const { outputFiles } = await build({ ...options, ...input, plugins: [inlineShippedRecipes, ...plugins], write: false }).catch(
+    (error: unknown) => {
+      throw new MutationError(`Cannot bundle the tests: ${String(error)}`, { cause: error });
+    },
+  );
   return outputFiles.map(({ text }) => text).join('');
 }
 

@@ -1,6 +1,7 @@
 /** Defines the settings of the entries under `machines`. */
 import { z } from 'zod';
 import { parseServiceCheck } from '../../model/network/service-check.ts';
+import { parseUpdateSetting } from '../../model/recipes/update-setting.ts';
 import { secretSourceSchema } from './receivers.ts';
 import { rebootModes } from './nodes.ts';
 import {
@@ -29,7 +30,11 @@ const updateCommandSchema = z
   // These words are meant as a switch, and `yes` would even start a program that never ends.
   .refine((text) => !/^(yes|no|on|off|none|never|always|auto)$/i.test(text.trim()), 'must be a shell command, such as pihole -up')
   .refine((text) => text.length <= 4000, 'is longer than 4000 characters: put it into a script on the machine, and name that script here')
-  .refine((text) => !/[^\P{Cc}\n\t]/u.test(text), 'must not contain control characters');
+  .refine((text) => !/[^\P{Cc}\n\t]/u.test(text), 'must not contain control characters')
+  .superRefine((text, context) => {
+    const setting = parseUpdateSetting(text);
+    if (setting.kind === 'invalid') context.addIssue({ code: 'custom', message: setting.problem });
+  });
 const checksSchema = z.array(serviceCheckSchema);
 const snapshotSchema = z.union([z.boolean(), z.literal('keep')], { error: 'must be true, false or keep' });
 

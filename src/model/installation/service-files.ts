@@ -2,6 +2,7 @@
  * Lists the files that `proxroll service install` copies from an npm installation. Each goes to the same path as in the Debian package, so
  * installing that package later replaces the copies instead of being shadowed by them.
  */
+import { shippedRecipes } from '../recipes/shipped-recipes.mjs';
 
 export const unitSourceFolder = 'systemd';
 export const unitFolder = '/usr/lib/systemd/system';
@@ -41,7 +42,7 @@ export const supportFiles: readonly SupportFile[] = [
   { source: 'share/problems.html', destination: '/usr/share/pve-docs/proxroll.html' },
   sharedScript('unrecorded-kill'),
   ...['hooks/healthchecks', 'hooks/kubernetes-drain', 'hooks/wake-server'].map(sharedScript),
-  ...['update/community-scripts', 'update/docker-compose', 'update/pihole'].map(sharedScript),
+  ...[...shippedRecipes.keys()].map((name) => sharedScript(`update/${name}`)),
   ...['grafana/proxroll.json', 'prometheus/proxroll.rules.yml'].map(sharedFile),
   { source: 'etc/config.yaml', destination: '/usr/share/doc/proxroll/examples/config.yaml' },
   { source: 'etc/household.yaml', destination: '/usr/share/doc/proxroll/examples/household.yaml' },

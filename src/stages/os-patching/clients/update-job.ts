@@ -7,6 +7,8 @@ import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../cl
 import { createUnparsableOutputError, textQuery, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 import type { WithheldVersion } from '../../../model/packages/package-set.ts';
+import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
+import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
@@ -23,6 +25,7 @@ const maxLineLength = 500;
  * - `dd` copies the output without buffering it, and only its end is kept. The reader stays for as long as a daemon holds the pipe open.
  * - `INVOCATION_ID` is removed because it makes Podman attach new containers to the job's unit.
  * - `APT_CONFIG` gives the pins to every apt that the command starts. The file is emptied at the end, because daemons inherit the variable.
+ * - A delivered recipe is removed before the result is written. After a crash, the next job removes it with the whole folder.
  * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
  */
 const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
@@ -46,15 +49,16 @@ reader=$!
 ) </dev/null >pipe 2>&1 &
 child=$!
 await() { n=$2; while kill -0 "$1" 2>/dev/null; do [ $((n -= 1)) -ge 0 ] || return 1; sleep 1; done; }
+finish() { rm -f recipe; echo "$1" >result; }
 stop() {
   kill -TERM -$child; await -$child 10; kill -KILL -$child
-  await $reader 2; echo "$1" >result
+  await $reader 2; finish "$1"
   [ -z "$unit" ] || systemctl kill --signal=KILL "$unit"
   exit 0
 }
 trap 'stop interrupted' TERM
 await $child "$seconds" || stop timed-out
-wait $child; echo "exited $?" >result
+wait $child; finish "exited $?"
 trap - TERM; await $reader 2; exit 0`;
 
 /** A process ID may have been reused, so a job counts as running only if that process's command line names the job's folder. */
@@ -63,7 +67,7 @@ const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000'
 /**
  * A shell script that starts the supervisor script in the background. It does not start the supervisor if this run's job was started before
  * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script, the
- * `update` command and apt's pins, which may be empty. The supervisor script and the command are written to files, because systemd would
+ * `update` command, apt's pins and a recipe's script; the last two may be empty. The scripts are written to files, because systemd would
  * expand the dollar signs in a command line. The pins replace the machine's own `/etc/apt/preferences`, which is therefore appended. apt
  * never reads the job's folder by itself, so a crash leaves no pin in force.
  */
@@ -76,6 +80,7 @@ for other in "\${job%/*}"/*; do
 done
 save() { printf '%s\\n' "$2" >"$job/$1.$$" && mv "$job/$1.$$" "$job/$1"; }
 mkdir -p "$job" && save supervise "$3" && save command "$4" || exit 1
+[ -z "$6" ] || save recipe "$6" || exit 1
 if [ -n "$5" ]; then
   own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
   save preferences "$5$([ ! -f "$own" ] || cat "$own")" || exit 1
@@ -103,7 +108,7 @@ fi`;
 
 export interface UpdateJob {
   readonly run: string;
-  /** The administrator's shell code, which is passed on unchanged. */
+  /** The `update` setting: a call of a recipe, or the administrator's shell code, which is passed on unchanged. */
   readonly command: string;
   readonly timeoutS: number;
   /** The versions that apt must not choose if the command calls it. */
@@ -115,7 +120,11 @@ function getJobFolder(run: string, parent: string): string {
 }
 
 export function startUpdateJobCommand({ run, command, timeoutS, pins = [] }: UpdateJob, parent = updateJobsFolder): ShellCommand {
-  const scriptArguments = [getJobFolder(run, parent), `${timeoutS}`, supervisorScript, command, formatAptPreferences(pins)];
+  const folder = getJobFolder(run, parent);
+  const recipe = findRecipeCall(command);
+  // The shell reads the recipe instead of executing its file, because `/var` may be mounted with `noexec`.
+  const code = recipe === undefined ? command : `exec sh ${posixQuoteAll([`${folder}/recipe`, ...recipe.arguments])}`;
+  const scriptArguments = [folder, `${timeoutS}`, supervisorScript, code, formatAptPreferences(pins), recipe?.script ?? ''];
   return mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments);
 }
 

@@ -14,6 +14,7 @@ import type { InstalledVersion, RejectionBaseline } from '../../../model/package
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../../model/plan/targets.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
+import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { readWithheldVersions } from '../../debian/pending-packages.ts';
@@ -65,7 +66,7 @@ export const runUpdateCommandHandler = defineMachineStep(
       if (job.kind !== 'absent') return reportEndedJob(step, job, baseline, context);
       if (findUnchangedCommand(step, context) !== undefined)
         return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
-      const what = 'the update command was not run, because it was changed or removed after the plan was made';
+      const what = `the update command was not run, because ${describeChange(step, context)} after the plan was made`;
       await recordRemainingWork(node, what, `proxroll ${formatCommandWithScope('run', context.state())}`, context);
       return { yes: true, detail: 'not run' };
     },
@@ -109,10 +110,16 @@ async function readRejectedInstallsOfCommand(
   return readRejectedInstalls({ shell, pins, installedQuery: findNonAptSystem(step)?.installedQuery }, [baseline]);
 }
 
-/** Returns the configured command if it is still the one in the plan. The configuration may have changed while the run was paused. */
+/** Returns the configured command if it is still the one in the plan. The configuration or a recipe may change during a pause. */
 function findUnchangedCommand(step: MachineStep, context: RunContext): string | undefined {
   const { update } = getPlannedSettings(step, context);
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
+}
+
+function describeChange(step: MachineStep, context: RunContext): string {
+  const { update } = getPlannedSettings(step, context);
+  const isRecipe = update !== undefined && findRecipeCall(update) !== undefined;
+  return isRecipe ? 'it was edited, or a new version of proxroll changed its recipe,' : 'it was changed or removed';
 }
 
 /**
