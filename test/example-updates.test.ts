@@ -39,6 +39,29 @@ for (const [title, lines, code, expected] of [
     assert.equal((await runExample('community-scripts', ['./update'], { update })).exitCode, expected);
   });
 
+for (const [title, programs] of [
+  ['has no update script', {}],
+  ['has an update program of its own', { update: 'exit 1' }],
+] as const)
+  test(`community-scripts runs nothing, and claims no update, in a guest that ${title}`, async () => {
+    const cwd = mkdtempSync(join(root, 'case-'));
+    for (const [name, text] of Object.entries(programs)) writeFileSync(join(cwd, name), text);
+    const recipe = readFileSync(new URL('../share/update/community-scripts', import.meta.url), 'utf8');
+    const { exitCode, stdout } = await execa('sh', ['-c', recipe.replaceAll('/usr/bin/update', `${cwd}/update`)], { reject: false });
+    assert.deepEqual([exitCode, stdout], [0, 'no application was updated, because no community script has installed one here']);
+  });
+
+test('community-scripts runs the update script that a community script has installed', async () => {
+  const cwd = mkdtempSync(join(root, 'case-'));
+  writeFileSync(join(cwd, 'update'), `: https://example.org/community-scripts/ProxmoxVE/main/ct/wiki.sh; echo '${success}'`);
+  const recipe = readFileSync(new URL('../share/update/community-scripts', import.meta.url), 'utf8');
+  assert.equal((await execa('sh', ['-c', recipe.replaceAll('/usr/bin/update', `${cwd}/update`)])).stdout, success);
+});
+
+test('community-scripts declines if the script that its argument names is missing', async () => {
+  assert.equal((await runExample('community-scripts', ['./missing'], { calls: '' })).exitCode, 75);
+});
+
 const [current, outdated] = ['Everything is up to date!', 'Pi-hole Core: update available'];
 const [check, install] = ['-up --check-only', '-up'];
 for (const [title, outputs, exitCode, calls] of [
@@ -54,6 +77,19 @@ for (const [title, outputs, exitCode, calls] of [
       const result = await runExample('pihole', [], { pihole });
       assert.deepEqual([result.exitCode, result.calls], [exitCode, calls]);
     });
+
+for (const [title, outputs, exitCode, calls] of [
+  ['is up to date', [current], 0, [install]],
+  ['is updated', [outdated, current], 0, [install, check]],
+  ['cannot check for updates', ['Error: Unable to update local repository.'], 75, [install]],
+  ['still has an update afterwards', [outdated, outdated], 1, [install, check]],
+  ['fails in its installer', [`${outdated} Unable to complete update`, current], 1, [install]],
+] as const)
+  test(`community-scripts exits with ${exitCode} if Pi-hole ${title} and the script reports success`, async () => {
+    const pihole = `sed -n "$(grep -c . calls)p" <<'END'\n${outputs.join('\n')}\nEND`;
+    const result = await runExample('community-scripts', ['./update'], { update: `pihole -up\necho '${success}'`, pihole });
+    assert.deepEqual([result.exitCode, result.calls], [exitCode, calls]);
+  });
 
 /** Each inspection prints the next of the rounds, and the last one repeats. */
 function runCompose(rounds: readonly string[], failing = 'nothing') {
