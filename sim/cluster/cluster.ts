@@ -2,6 +2,7 @@
 import type { Argv } from '../../src/ports/shell.ts';
 import type { BootSimulator } from '../hosts/boot.ts';
 import type { SimBootJournals } from '../hosts/boot-journal.ts';
+import type { SimBackups } from './backups.ts';
 import type { SimCeph } from './ceph.ts';
 import type { SimUnifiController } from '../services/unifi-controller.ts';
 import type { SimCorosync } from './corosync.ts';
@@ -12,6 +13,7 @@ import type { MigrationWorld } from '../guests/migration.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimPmxcfs } from './pmxcfs.ts';
 import type { SimCommandResult, RunningProcess } from '../hosts/process-types.ts';
+import type { GuestSpec } from '../world/spec.ts';
 import type { SimAlertmanager } from '../services/alertmanager.ts';
 
 export interface SimCluster extends MigrationWorld {
@@ -20,6 +22,7 @@ export interface SimCluster extends MigrationWorld {
   readonly crs: string | undefined;
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
+  readonly backups: SimBackups;
   readonly ceph: SimCeph;
   readonly ha: SimHaManager;
   readonly boot: BootSimulator;
@@ -35,6 +38,7 @@ export interface SimCluster extends MigrationWorld {
    * @throws If there is no such guest.
    */
   guest(vmid: number): SimGuest;
+  addGuest(vmid: number, spec: GuestSpec): SimGuest;
   setCrs(crs: string): void;
   /** Restarts corosync as its package upgrade does, so the node briefly leaves the cluster. */
   restartCorosync(node: SimNode): void;

@@ -17,6 +17,7 @@ export interface SimStorage {
   /** The server's address. `configuredServer` is what storage.cfg says, which may be a name. */
   readonly server: string | undefined;
   readonly configuredServer: string | undefined;
+  readonly pruneBackups: string | undefined;
 }
 
 /** Storages of these types are always shared. */
@@ -35,7 +36,7 @@ export const sharedStorageTypes: ReadonlySet<string> = new Set([
 export class SimStorages {
   readonly all: readonly SimStorage[];
   readonly #byId: ReadonlyMap<string, SimStorage>;
-  /** The net bytes written during the simulation, by `NODE/STORAGE`. */
+  /** The net bytes written during the simulation, by `NODE/STORAGE`, or by the name of a shared storage. */
   readonly #written = new Map<string, number>();
   /** The time of the last broadcast of a lost storage, by `NODE/STORAGE`. pmxcfs keeps that row for five minutes. */
   readonly lastBroadcastsMs = new Map<string, number>();
@@ -50,6 +51,10 @@ export class SimStorages {
     const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...world.storages };
     this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec, world));
     this.#byId = new Map(this.all.map((storage) => [storage.id, storage]));
+  }
+
+  find(id: string): SimStorage | undefined {
+    return this.#byId.get(id);
   }
 
   isShared(id: string): boolean {
@@ -72,30 +77,34 @@ export class SimStorages {
     const own = node.spec.storageRoom?.[id];
     const totalBytes = own?.totalBytes ?? storage?.totalBytes ?? 0;
     const initiallyUsedBytes = own === undefined ? (storage?.usedBytes ?? 0) : own.totalBytes - own.freeBytes;
-    const usedBytes = initiallyUsedBytes + (this.#written.get(`${node.name}/${id}`) ?? 0);
+    const usedBytes = initiallyUsedBytes + (this.#written.get(this.#getUsageKey(id, node)) ?? 0);
     return { totalBytes, usedBytes: Math.min(totalBytes, Math.max(0, usedBytes)) };
   }
 
   /**
-   * Allocates space on a local storage, or frees it if `bytes` is negative.
+   * Allocates space on a storage, or frees it if `bytes` is negative.
    *
    * @returns False if the storage is now full.
    */
   write(id: string, node: SimNode, bytes: number): boolean {
-    const key = `${node.name}/${id}`;
+    const key = this.#getUsageKey(id, node);
     const { totalBytes, usedBytes } = this.getUsage(id, node);
     this.#written.set(key, (this.#written.get(key) ?? 0) + bytes);
     return usedBytes + bytes <= totalBytes;
   }
 
-  /** Returns the local storages whose usage has changed during the simulation. */
+  /** Returns the storages whose usage has changed during the simulation. */
   changedOn(node: SimNode): readonly string[] {
-    return this.all.filter(({ id }) => (this.#written.get(`${node.name}/${id}`) ?? 0) !== 0).map(({ id }) => id);
+    return this.all.filter(({ id }) => (this.#written.get(this.#getUsageKey(id, node)) ?? 0) !== 0).map(({ id }) => id);
   }
 
   /** Returns the storages that are enabled for a node, whether or not they are reachable. */
   allowedOn(node: SimNode): readonly SimStorage[] {
     return this.all.filter(({ nodes }) => nodes?.includes(node.name) ?? true);
+  }
+
+  #getUsageKey(id: string, node: SimNode): string {
+    return this.isShared(id) ? id : `${node.name}/${id}`;
   }
 }
 
@@ -113,5 +122,6 @@ function withStorageDefaults(id: string, spec: StorageSpec, world: WorldSpec): S
     servedBy,
     server: configuredServer === undefined ? undefined : resolveHost(world, configuredServer),
     configuredServer,
+    pruneBackups: spec.pruneBackups ?? (id === 'local' ? 'keep-all=1' : undefined),
   };
 }

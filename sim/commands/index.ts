@@ -69,6 +69,7 @@ import { simulatePvesh } from './cluster/pvesh.ts';
 import { simulatePs } from './system/ps.ts';
 import { simulatePveversion } from './cluster/pveversion.ts';
 import { simulateQm } from './guests/qm.ts';
+import { simulateRestore } from './guests/restore.ts';
 import { simulateVzdump } from './guests/vzdump.ts';
 import { simulateShellScript } from './system/sh.ts';
 import { simulateLs, simulateNetstat, simulateTail } from './files/busybox.ts';
@@ -169,6 +170,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   true: simulateTrueCommand,
   udevadm: simulateUdevadm,
   uname: simulateUname,
+  qmrestore: simulateRestore,
   vzdump: simulateVzdump,
   needrestart: simulateNeedrestart,
   zpool: simulateZpool,

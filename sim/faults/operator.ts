@@ -12,23 +12,29 @@ import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { formatRollbackCommand } from '../../src/model/run/rollback.ts';
 import { defaultKernelByPveMajor } from '../hosts/node.ts';
 
+function startUserBackup(world: World, vmid: number, takesMs: number): void {
+  const guest = world.guests.find(vmid);
+  // Another fault may have deleted the guest since this backup was scheduled.
+  if (guest === undefined) return;
+  // One vzdump runs on a node at a time.
+  if ([...world.backups.stopByTask.keys()].some(({ node }) => node === guest.node))
+    return void world.timers.after(2_000, () => startUserBackup(world, vmid, takesMs));
+  const task = world.tasks.start(world.node(guest.node), 'vzdump', `${vmid}`);
+  guest.lock = 'backup';
+  world.timers.after(takesMs, () => {
+    if (task.status === undefined) world.backups.addByUser(guest, task.node, task.startedAtS * 1000);
+    world.tasks.end(task, 'OK');
+    if (guest.lock === 'backup' && guest.lockedForBackupOf === undefined) guest.lock = undefined;
+    // The HA manager may have been waiting for the lock.
+    world.ha.scheduleRound();
+  });
+}
+
 export const operatorFaults = {
   startsBackup: (vmid: number, takesMs: number): Fault => ({
     title: `a backup of guest ${vmid} starts`,
     operatorAction: 'starts-backup',
-    inject: ({ world }) => {
-      const guest = world.guests.find(vmid);
-      // Another fault may have deleted the guest since this backup was scheduled.
-      if (guest === undefined) return;
-      const task = world.tasks.start(world.node(guest.node), 'vzdump', `${vmid}`);
-      guest.lock = 'backup';
-      world.timers.after(takesMs, () => {
-        world.tasks.end(task, 'OK');
-        if (guest.lock === 'backup') guest.lock = undefined;
-        // The HA manager may have been waiting for the lock.
-        world.ha.scheduleRound();
-      });
-    },
+    inject: ({ world }) => startUserBackup(world, vmid, takesMs),
   }),
   startsServerTask: (name: string, type: string, takesMs: number): Fault => ({
     title: `the backup server on ${name} begins a ${type}`,

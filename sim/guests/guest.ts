@@ -1,5 +1,5 @@
 /** One simulated VM or container: its location, its run state and its configuration file. */
-import type { GuestCommand } from '../world/events.ts';
+import type { BackupOwner, GuestCommand } from '../world/events.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
@@ -35,6 +35,9 @@ export interface SimReplica {
 export const snapshotLocks = ['snapshot', 'snapshot-delete', 'rollback'] as const;
 export type SnapshotLock = (typeof snapshotLocks)[number];
 
+export const backupFaultKinds = ['fails', 'hangs', 'is-killed', 'vanishes'] as const;
+export type BackupFaultKind = (typeof backupFaultKinds)[number];
+
 export const restartDamageKinds = ['resolver', 'service', 'storages'] as const;
 export type RestartDamageKind = (typeof restartDamageKinds)[number];
 
@@ -53,8 +56,6 @@ export class SimGuest {
   readonly ha: HaResourceSpec | undefined;
   disks: readonly SimGuestDisk[];
   shutdownMs: number | 'never' | undefined;
-  /** The storage that `vzdump` has last written the guest to. */
-  backupStorage: string | undefined;
   /** Called whenever the configuration file is written or moved. */
   onConfigWrite: (() => void) | undefined;
   /** False once the guest has been deleted. */
@@ -90,6 +91,10 @@ export class SimGuest {
   readonly failingSnapshotOperations = new Map<SnapshotLock, number>();
   /** The snapshot whose operation has set the current lock. */
   lockedForSnapshot: string | undefined;
+  /** Who has started the vzdump that has set the current lock. */
+  lockedForBackupOf: BackupOwner | undefined;
+  /** How the next backups go wrong, in order. */
+  readonly backupFaults: BackupFaultKind[] = [];
   /** The snapshot of the last rollback, until the guest runs again. */
   rolledBackTo: string | undefined;
   /** The creation time of each snapshot. Snapshots from before the simulation have no entry. */
@@ -223,6 +228,7 @@ export class SimGuest {
   set lock(lock: string | undefined) {
     this.#lock = lock;
     this.lockedForSnapshot = undefined;
+    this.lockedForBackupOf = undefined;
     this.#writeConfig();
   }
 
@@ -270,6 +276,15 @@ export class SimGuest {
   /** Proxmox VE refuses a snapshot if any volume lacks the feature, and a bind mount always does (`has_feature` in PVE::LXC::Config). */
   get supportsSnapshots(): boolean {
     return !this.withoutSnapshots && !Object.entries(this.#extra).some(([key, value]) => /^mp\d+$/.test(key) && value.startsWith('/'));
+  }
+
+  /** A backup has a VM's disks unless they say `backup=0`, and a container's mount points only if they say `backup=1`. */
+  get backedUpDisks(): readonly SimGuestDisk[] {
+    return this.disks.filter(({ key }) => {
+      const value = this.#extra[key] ?? '';
+      if (key.startsWith('mp')) return value.includes('backup=1');
+      return !key.startsWith('unused') && !/backup=0|media=cdrom/.test(value);
+    });
   }
 
   /** The path of the configuration file, relative to `/etc/pve`. */

@@ -163,13 +163,14 @@ export class BootSimulator {
     // This happens once per boot. A node that only lost its network has nothing to start.
     if (node.onBootStartedInBootId === bootId || !world.corosync.quorate(node)) return;
     node.onBootStartedInBootId = bootId;
+    // pve-guests removes the locks that interrupted backups have left, but no other lock.
+    for (const guest of world.guests.on(node.name)) if (guest.lock === 'backup') guest.lock = undefined;
     const all = world.guests.on(node.name).filter((guest) => guest.onBoot && !guest.up && !guest.template && !world.ha.manages(guest));
     const due = node.startsGuests ? all : [];
     let waitMs = 3_000;
     for (const guest of due) {
       world.timers.after(waitMs, () => {
         if (node.bootId !== bootId || node.power !== 'up' || guest.node !== node.name || !world.corosync.quorate(node)) return;
-        if (guest.lock === 'backup') guest.lock = undefined;
         if (guest.lock === undefined) void world.guests.start(guest, node);
       });
       // pve-guests waits for the guest's `startup: up=` delay before it starts the next guest. The default is three seconds for a VM and

@@ -48,6 +48,7 @@ function classifyCommand(
 ): CommandEffect {
   if (!('vmid' in command)) return command.action === 'unhold' ? 'harmless' : 'disrupts';
   if (!command.wasUp || ['snapshot', 'rollback', 'unlock'].includes(command.action)) return 'harmless';
+  if (command.action === 'backup') return command.interrupts ? 'disrupts' : 'harmless';
   const isSameGuest = (other: TimedWorldCommand): boolean => 'vmid' in other && other.vmid === command.vmid;
   // The HA manager moves or recovers the guests of a node that the run has put into maintenance, without a command for each.
   const wasMovedByHa = (home: string, { action, machine, at }: TimedWorldCommand): boolean =>
@@ -114,6 +115,8 @@ const actionTexts = {
   shutdown: 'was shut down',
   restart: 'was restarted',
   snapshot: 'got a snapshot',
+  backup: 'was backed up',
+  restore: 'was restored',
   rollback: 'was rolled back',
   unlock: 'was unlocked',
   unhold: 'had a held package released',

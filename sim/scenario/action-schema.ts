@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { agentFaultSyntax } from '../faults/agent.ts';
 import { aptFaultSyntax } from '../faults/apt.ts';
+import { backupFaultSyntax } from '../faults/backup.ts';
 import { bootFaultSyntax } from '../faults/boots.ts';
 import { callFaultSyntax } from '../faults/call.ts';
 import type { Fault } from '../faults/fault.ts';
@@ -53,6 +54,7 @@ const syntaxGroups = [
   bootFaultSyntax,
   aptFaultSyntax,
   guestFaultSyntax,
+  backupFaultSyntax,
   operatorFaultSyntax,
   rejectionFaultSyntax,
   releaseFaultSyntax,

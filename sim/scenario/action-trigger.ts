@@ -54,6 +54,8 @@ const phrases: readonly PhraseParser[] = [
       !('how' in event && event.how === 'started'),
   ],
   ['guest 101 was not moved', /^guest (?<guest>\d+) was not moved$/, matchGuestEvent('migration.failed')],
+  ['backup of guest 101 begins', /^backup of guest (?<guest>\d+) begins$/, matchGuestEvent('backup.started')],
+  ['backup of guest 101 ends', /^backup of guest (?<guest>\d+) ends$/, matchGuestEvent('backup.ended')],
   ['guest 101 stops', /^guest (?<guest>\d+) stops$/, matchGuestEvent('guest.stopped')],
   [
     'guest 101 starts',

@@ -4,6 +4,14 @@ import type { SimTimers } from '../runtime/timers.ts';
 import type { GuestStopCause } from '../guests/stop-causes.ts';
 import type { RejectionSpec } from './spec.ts';
 
+export type BackupOwner = 'proxroll' | 'user';
+
+interface BackupEvent {
+  readonly vmid: number;
+  readonly title: string;
+  readonly owner: BackupOwner;
+}
+
 export type WorldEvent =
   /**
    * This event records the remaining and required votes, the guests still running, the default kernel and any reason why the
@@ -53,6 +61,17 @@ export type WorldEvent =
   /** `lostMs` is the time from the snapshot to the last moment at which the guest ran. */
   | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
+  /** vzdump has locked the guest. `owner` says who has started it. */
+  | ({ readonly type: 'backup.started'; readonly storage: string } & BackupEvent)
+  | ({ readonly type: 'backup.ended'; readonly storage: string; readonly error: string | undefined } & BackupEvent)
+  | ({
+      readonly type: 'backup.removed';
+      readonly volid: string;
+      readonly how: 'pruned' | 'deleted';
+      readonly by: BackupOwner;
+    } & BackupEvent)
+  /** A backup in suspend mode has stopped all of the guest's processes for a while. */
+  | ({ readonly type: 'guest.frozen' } & BackupEvent)
   /** `copiedDisks` holds the keys of the local data disks that are copied in full, such as `scsi0`. */
   | {
       readonly type: 'migration.started';
@@ -189,12 +208,16 @@ export type WorldCommand =
   | { readonly action: 'upgrade' | 'update-command' | 'reboot' | 'maintenance-on' | 'device-restart'; readonly machine: string }
   | { readonly action: 'ceph-stop'; readonly machine: string; readonly daemon: string }
   | { readonly action: 'unhold'; readonly machine: string }
+  /** `machine` is the backup's volume. */
+  | { readonly action: 'restore'; readonly machine: string }
   | GuestCommand;
 
 /** `node` is where the guest is when the command arrives, and `wasUp` says whether it is running there. */
 export type GuestCommand = { readonly machine: string; readonly vmid: number; readonly node: string; readonly wasUp: boolean } & (
   | { readonly action: 'restart' | 'snapshot' | 'rollback' }
   | { readonly action: 'shutdown'; readonly isForced: boolean }
+  /** `interrupts` is true if the backup has to freeze or stop the guest. */
+  | { readonly action: 'backup'; readonly storage: string; readonly interrupts: boolean }
   | { readonly action: 'unlock'; readonly lock: string }
   | { readonly action: 'migrate'; readonly to: string }
 );
@@ -238,6 +261,11 @@ export class WorldLog {
     const manual = last?.atMs === this.#timers.now() ? getFaultEffect(last.event, 'moves-guest') : undefined;
     if (command.action === 'migrate' && command.vmid === manual?.vmid && command.to === manual.node) return;
     this.commands.push({ ...command, atMs: this.#timers.now(), at: this.entries.length });
+  }
+
+  /** True while a program of the operator is being started. */
+  get isOperatorTyping(): boolean {
+    return this.#isOperatorTyping;
   }
 
   /** Starts a program for an operator, whose commands are not proxroll's. */
@@ -290,6 +318,16 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.title, text: 'goes back to a snapshot', isPrinted: false };
     case 'guest.moved':
       return { subject: event.title, text: `is now on ${event.node}, stopped`, isPrinted: true };
+    case 'backup.started':
+      return { subject: event.title, text: `backup to ${event.storage} begins`, isPrinted: true };
+    case 'backup.ended': {
+      const outcome = event.error === undefined ? 'ends' : `fails (${event.error})`;
+      return { subject: event.title, text: `backup to ${event.storage} ${outcome}`, isPrinted: true };
+    }
+    case 'backup.removed':
+      return { subject: event.title, text: `${event.volid} is ${event.how}`, isPrinted: true };
+    case 'guest.frozen':
+      return { subject: event.title, text: 'is frozen for its backup', isPrinted: true };
     case 'migration.started':
       return { subject: event.title, text: `starts moving to ${event.to}`, isPrinted: false };
     case 'guest.refused':

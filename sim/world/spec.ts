@@ -466,15 +466,19 @@ export interface GuestSpec {
   /** The guest's last backup. The default is a successful backup from the previous night. */
   readonly backup?:
     | 'none'
-    | {
-        readonly ageMs?: number;
+    | (StoredBackupSpec & {
         readonly failed?: boolean;
-        readonly storage?: string;
         /** The backup was removed from its storage, but its log still exists. */
         readonly deleted?: boolean;
         /** The backup belongs to a destroyed guest of this kind that had the same VMID. */
         readonly ofDestroyed?: 'qemu' | 'lxc';
-      };
+      });
+  /** Further backups of the guest. */
+  readonly otherBackups?: readonly StoredBackupSpec[];
+  /** The size of a new compressed backup. The default is an eighth of the disks in it. */
+  readonly archiveBytes?: number;
+  /** The time that writing a backup takes. The default is 40 seconds. */
+  readonly backupMs?: number;
   /** The machine type with which a VM was started. The default is its pinned one, or else the newest that its node has. */
   readonly runningMachine?: string;
   /** The guest's uptime at the start of the simulation. The default is one day. */
@@ -489,6 +493,18 @@ export interface GuestSpec {
   readonly snapshots?: readonly string[];
   /** The guest's storage does not support snapshots. */
   readonly withoutSnapshots?: boolean;
+}
+
+export interface StoredBackupSpec {
+  readonly ageMs?: number;
+  readonly storage?: string;
+  /** The node that has made the backup. The default is the guest's. */
+  readonly node?: string;
+  readonly archiveBytes?: number;
+  readonly notes?: string;
+  readonly protected?: boolean;
+  /** An earlier run has made the backup. Any other backup is the user's, whatever its notes say. */
+  readonly byProxroll?: boolean;
 }
 
 export interface ReplicaSpec {
@@ -510,6 +526,8 @@ export interface StorageSpec {
   readonly servedBy?: number;
   /** The `server` option in storage.cfg. */
   readonly server?: string;
+  /** The retention of backups, such as `keep-last=2`. By default all are kept. */
+  readonly pruneBackups?: string;
 }
 
 export interface QuorumSpec {

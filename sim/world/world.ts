@@ -8,6 +8,7 @@ import type { Argv } from '../../src/ports/shell.ts';
 import { SimBootJournals } from '../hosts/boot-journal.ts';
 import { SimDamageLog } from '../hosts/damage-log.ts';
 import { BootSimulator } from '../hosts/boot.ts';
+import { SimBackups } from '../cluster/backups.ts';
 import { SimCeph } from '../cluster/ceph.ts';
 import type { CallReplayer } from '../runtime/replay-cache.ts';
 import { simulatedPrograms } from '../commands/index.ts';
@@ -48,7 +49,7 @@ const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
 };
 
 /** These programs exist only on Proxmox VE nodes, not on plain Debian. */
-const proxmoxOnlyPrograms = /^(ceph|corosync-.*|ha-manager|pct|proxmox-.*|pve.*|qm|zpool)$/;
+const proxmoxOnlyPrograms = /^(ceph|corosync-.*|ha-manager|pct|proxmox-.*|pve.*|qm|vzdump|zpool)$/;
 
 /** Returns whether the program belongs to a Proxmox Backup Server installed on this host, which may also be a node. */
 function isBackupServerTool({ serving }: SimNode, program: string): boolean {
@@ -70,6 +71,7 @@ export class World {
   readonly log: WorldLog;
   readonly tasks: SimTasks;
   readonly storages: SimStorages;
+  readonly backups: SimBackups;
   readonly links: SimLinks;
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
@@ -107,6 +109,7 @@ export class World {
     this.log = new WorldLog(timers);
     this.tasks = new SimTasks(timers);
     this.storages = new SimStorages(spec);
+    this.backups = new SimBackups(this);
     this.links = new SimLinks(spec, timers);
     this.pmxcfs = new SimPmxcfs(this);
     if (spec.rejections !== undefined) storeSimRejections(this, spec.rejections);
@@ -320,6 +323,7 @@ export class World {
     }
     if (!this.#byName.has(spec.on)) throw new Error(`guest ${vmid} is on ${spec.on}, and this world has no such node`);
     guest.initializeTimes(this.timers.now());
+    this.backups.addInitial(guest);
     guest.runningMachine = spec.runningMachine;
     if (guest.up) {
       guest.startedAtMs = this.timers.now() - (spec.upForMs ?? 86_400_000);

@@ -1,5 +1,4 @@
 /** Simulates `pvesh get PATH [--type T] --output-format json` for the paths that proxroll reads (recordings `pvesh-`). */
-import { listStoredBackups } from '../../cluster/backup-logs.ts';
 import { listHaResourceRows, buildHaManagerStatus, listHaStatusRows } from '../../cluster/ha/status.ts';
 import { listClusterResourceRows } from '../../cluster/resource-status.ts';
 import type { SimNode } from '../../hosts/node.ts';
@@ -7,6 +6,7 @@ import type { SimProcess } from '../../hosts/process.ts';
 import { sharedStorageTypes } from '../../cluster/storages.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
 import { findLocalGuestOrFail } from '../guests/guest-command.ts';
+import { printStoredBackups } from '../storage/backup-volumes.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 import { printMigrationPreconditions } from './migration-preconditions.ts';
 
@@ -29,7 +29,8 @@ export function simulatePvesh(process: SimProcess): number {
   const [, upid] = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/.exec(path) ?? [];
   if (verb === 'get' && upid !== undefined) return printTaskLog(process, upid, options);
   const [, node, storage] = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(path) ?? [];
-  if (verb === 'get' && node === process.node.name && storage !== undefined) return printStorageContent(process, storage);
+  if (verb === 'get' && node === process.node.name && storage !== undefined)
+    return printStoredBackups(process, storage, options.includes('--vmid') ? options[options.indexOf('--vmid') + 1] : undefined);
   const [, owner, kind, vmid] = /^\/nodes\/([^/]+)\/(qemu|lxc)\/(\d+)\/feature$/.exec(path) ?? [];
   if (verb === 'get' && owner === process.node.name && options[options.indexOf('--feature') + 1] === 'snapshot')
     return printSnapshotSupport(process, kind === 'lxc' ? 'lxc' : 'qemu', vmid);
@@ -63,14 +64,6 @@ function printSnapshotSupport(process: SimProcess, kind: 'qemu' | 'lxc', vmid: s
   if (guest === undefined) return 2;
   const nodes = kind === 'qemu' ? { nodes: [process.node.name] } : {};
   process.out(JSON.stringify({ hasFeature: guest.supportsSnapshots ? 1 : 0, ...nodes }));
-  return 0;
-}
-
-/** Only backups are listed, because proxroll queries no other content. */
-function printStorageContent(process: SimProcess, storage: string): number {
-  const { world, node } = process;
-  if (!world.storages.availableOn(storage, node)) return process.fail(255, `storage '${storage}' is not online`);
-  process.out(JSON.stringify(listStoredBackups(storage, node, world)));
   return 0;
 }
 
@@ -193,12 +186,12 @@ function listTasks(world: SimCluster, from: SimNode): unknown[] {
 }
 
 function listStorages(world: SimCluster): unknown[] {
-  return world.storages.all.map(({ id, type, shared, content, nodes }) => ({
+  return world.storages.all.map(({ id, type, shared, content, nodes, pruneBackups }) => ({
     content,
     digest: 'fe1982064b14dfae3c61793982de929decab21a4',
     ...(nodes === undefined ? {} : { nodes: nodes.join(',') }),
     path: id === 'local' ? '/var/lib/vz' : `/mnt/pve/${id}`,
-    ...(id === 'local' ? { 'prune-backups': 'keep-all=1' } : {}),
+    ...(pruneBackups === undefined ? {} : { 'prune-backups': pruneBackups }),
     ...(shared && !sharedStorageTypes.has(type) ? { shared: 1 } : {}),
     storage: id,
     type,

@@ -10,6 +10,7 @@ import {
   simulateGuestStop,
   simulateGuestUnlock,
 } from './lifecycle.ts';
+import { simulateRestore } from './restore.ts';
 import { simulateSnapshotDelete, simulateSnapshotList, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 
@@ -40,6 +41,8 @@ export function simulatePct(process: SimProcess): number | Promise<number> {
       return simulateSnapshotRollback(process, 'lxc', args);
     case 'listsnapshot':
       return simulateSnapshotList(process, 'lxc', args);
+    case 'restore':
+      return simulateRestore(process);
     case 'unlock':
       return simulateGuestUnlock(process, 'lxc', args);
     default:

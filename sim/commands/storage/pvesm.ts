@@ -1,9 +1,11 @@
-/** Simulates `pvesm status` and `pvesm list` (recordings `pvesm-status` and `pvesm-list`). */
+/** Simulates `pvesm status`, `list` and `free` (recordings `pvesm-status` and `pvesm-list`). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
+import { deleteStoredBackup } from './backup-volumes.ts';
 
 export function simulatePvesm(process: SimProcess): number {
   const [, verb = '', storage = ''] = process.argv;
+  if (verb === 'free') return failIfPmxcfsDown(process) ?? deleteStoredBackup(process, storage);
   if (verb !== 'status' && verb !== 'list') return process.fail(255, `ERROR: unknown command 'pvesm ${verb}'`);
   return failIfPmxcfsDown(process) ?? (verb === 'status' ? printStatus(process) : printDisks(process, storage));
 }

@@ -214,6 +214,16 @@ const machineSchema = osSchema.extend({
   ...nodeSchema.pick({ 'boot-time': true, 'shutdown-time': true, login: true, off: true }).shape,
 });
 
+const storedBackupShape = {
+  age: timeSpanSchema.optional(),
+  storage: z.string().optional(),
+  node: z.string().optional(),
+  archive: byteSizeSchema.optional(),
+  notes: z.string().optional(),
+  protected: z.boolean().optional(),
+  'by-proxroll': z.boolean().optional(),
+};
+
 const guestSchema = z.strictObject({
   inside: osSchema.transform(toSpecFields).optional(),
   kind: z.enum(['qemu', 'lxc']).optional(),
@@ -248,9 +258,8 @@ const guestSchema = z.strictObject({
       z.literal('none'),
       z
         .strictObject({
-          age: timeSpanSchema.optional(),
+          ...storedBackupShape,
           failed: z.boolean().optional(),
-          storage: z.string().optional(),
           deleted: z.boolean().optional(),
           'of-destroyed': z.enum(['qemu', 'lxc']).optional(),
         })
@@ -265,6 +274,9 @@ const guestSchema = z.strictObject({
         .transform(toSpecFields),
     )
     .optional(),
+  'other-backups': z.array(z.strictObject(storedBackupShape).transform(toSpecFields)).optional(),
+  archive: byteSizeSchema.optional(),
+  'backup-time': timeSpanSchema.optional(),
   snapshots: z.array(z.string()).optional(),
   'without-snapshots': z.boolean().optional(),
   unavailable: z.record(z.string(), z.array(z.string())).optional(),
@@ -279,6 +291,7 @@ const storageSchema = z.strictObject({
   total: byteSizeSchema.optional(),
   used: byteSizeSchema.optional(),
   'served-by': z.number().int().optional(),
+  'prune-backups': z.string().optional(),
   server: z.string().optional(),
 });
 
@@ -461,6 +474,8 @@ const fieldByYamlKey: Readonly<Record<string, string>> = {
   arc: 'arcBytes',
   takes: 'takesBytes',
   disk: 'diskBytes',
+  archive: 'archiveBytes',
+  'backup-time': 'backupMs',
   total: 'totalBytes',
   free: 'freeBytes',
   used: 'usedBytes',

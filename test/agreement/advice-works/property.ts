@@ -140,7 +140,10 @@ function findRemainder(problem: PrintedProblem, before: Observation, after: Obse
 
 function findBackupOnRootDisk({ world }: SimulatedProgram, { title, evidence }: PrintedProblem): string | undefined {
   const vmids = listVmids(`${title} ${evidence}`);
-  const guest = world.guests.all.find(({ vmid, backupStorage }) => vmids.includes(vmid) && backupStorage === 'local');
+  const written = world.log.entries.flatMap(({ event }) =>
+    event.type === 'backup.ended' && event.storage === 'local' ? [event.vmid] : [],
+  );
+  const guest = world.guests.all.find(({ vmid }) => vmids.includes(vmid) && written.includes(vmid));
   if (guest === undefined) return undefined;
   const better = world.storages.all.find(
     ({ id, content }) => id !== 'local' && content.includes('backup') && world.storages.availableOn(id, world.node(guest.node)),

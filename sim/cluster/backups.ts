@@ -1,0 +1,145 @@
+/** The backups on the cluster's storages, the last attempt for each guest on each node, and the vzdump processes that are running. */
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimHosts } from '../world/environment.ts';
+import type { BackupOwner } from '../world/events.ts';
+import type { StoredBackupSpec } from '../world/spec.ts';
+import type { SimStorages } from './storages.ts';
+import type { SimTask } from './tasks.ts';
+
+export interface SimBackup {
+  readonly vmid: number;
+  readonly kind: SimGuest['kind'];
+  readonly storage: string;
+  /** The node that wrote the backup. Only that node sees it on a local storage. */
+  readonly node: string;
+  /** The time at which the backup began. */
+  readonly atMs: number;
+  /** A backup that is being written to a Proxmox Backup Server is listed without a size. */
+  readonly bytes: number | undefined;
+  /** The suffix of a compressed archive, such as `zst`. */
+  readonly compression: string | undefined;
+  readonly notes: string | undefined;
+  readonly isProtected: boolean;
+  readonly owner: BackupOwner;
+}
+
+export interface SimBackupAttempt {
+  readonly vmid: number;
+  readonly kind: SimGuest['kind'];
+  readonly node: string;
+  readonly atMs: number;
+  readonly hasFinished: boolean;
+}
+
+/** By default, every guest was backed up in the night before the simulation starts. */
+export const defaultBackupAgeMs = 8 * 3_600_000;
+
+export class SimBackups {
+  /** Stops the vzdump process of a task as a signal does. */
+  readonly stopByTask = new Map<SimTask, () => void>();
+  /** The tasks that wait for their node's vzdump lock. Any other running vzdump task holds it. */
+  readonly waiting = new Set<SimTask>();
+  readonly #world: SimHosts & { readonly storages: SimStorages };
+  readonly #attempts = new Map<string, SimBackupAttempt>();
+  readonly #all = new Set<SimBackup>();
+
+  constructor(world: SimHosts & { readonly storages: SimStorages }) {
+    this.#world = world;
+  }
+
+  get all(): readonly SimBackup[] {
+    return [...this.#all];
+  }
+
+  /** Adds the backups that a guest's description names. Their space is part of their storage's initial usage. */
+  addInitial(guest: SimGuest): void {
+    const { vmid, home: node, template, spec } = guest;
+    for (const backup of spec.otherBackups ?? []) this.#addDescribed(guest, guest.kind, backup);
+    if (template || spec.backup === 'none') return;
+    const { failed = false, deleted = false, ofDestroyed: kind = guest.kind, ...backup } = spec.backup ?? {};
+    this.recordAttempt({ vmid, kind, node, atMs: this.#world.timers.now() - (backup.ageMs ?? defaultBackupAgeMs), hasFinished: !failed });
+    if (!failed && !deleted) this.#addDescribed(guest, kind, backup);
+  }
+
+  /** Adds a backup that the user has just made to the guest's usual storage. */
+  addByUser(guest: SimGuest, node: string, atMs: number): void {
+    const { vmid, kind, spec } = guest;
+    const storage = typeof spec.backup === 'object' ? spec.backup.storage : undefined;
+    this.recordAttempt({ vmid, kind, node, atMs, hasFinished: true });
+    this.#addDescribed(guest, kind, { node, ageMs: this.#world.timers.now() - atMs, ...(storage === undefined ? {} : { storage }) });
+  }
+
+  add(backup: SimBackup): void {
+    this.#all.add(backup);
+  }
+
+  /** Takes a backup off the list without a trace, as when it was never completed. */
+  discard(backup: SimBackup): void {
+    this.#all.delete(backup);
+  }
+
+  remove(backup: SimBackup, how: 'pruned' | 'deleted', by: BackupOwner): void {
+    const { storages, log } = this.#world;
+    const { vmid, kind, storage, node, bytes = 0, owner } = backup;
+    this.#all.delete(backup);
+    storages.write(storage, this.#world.node(node), -bytes);
+    const title = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
+    log.record({ type: 'backup.removed', vmid, title, volid: this.getVolid(backup), how, by, owner });
+  }
+
+  /** Returns the backups that a node sees on a storage. */
+  listOn(storage: string, node: string): readonly SimBackup[] {
+    const isShared = this.#world.storages.isShared(storage);
+    return this.all.filter((backup) => backup.storage === storage && (isShared || backup.node === node));
+  }
+
+  /** Each attempt overwrites the guest's log on that node. */
+  recordAttempt(attempt: SimBackupAttempt): void {
+    this.#attempts.set(`${attempt.node}/${attempt.kind}-${attempt.vmid}`, attempt);
+  }
+
+  listAttemptsOn(node: string): readonly SimBackupAttempt[] {
+    return [...this.#attempts.values()].filter((attempt) => attempt.node === node);
+  }
+
+  getFormat({ kind, storage, compression }: SimBackup): string {
+    if (this.#world.storages.find(storage)?.type === 'pbs') return kind === 'qemu' ? 'pbs-vm' : 'pbs-ct';
+    return `${kind === 'qemu' ? 'vma' : 'tar'}${compression === undefined ? '' : `.${compression}`}`;
+  }
+
+  getVolid(backup: SimBackup): string {
+    const { storage, kind, vmid, atMs } = backup;
+    const format = this.getFormat(backup);
+    const time = new Date(atMs).toISOString().slice(0, 19);
+    if (format.startsWith('pbs-')) return `${storage}:backup/${format.slice(4)}/${vmid}/${time}Z`;
+    return `${storage}:backup/vzdump-${kind}-${vmid}-${time.replaceAll(/[-:]/g, '_').replace('T', '-')}.${format}`;
+  }
+
+  #addDescribed(guest: SimGuest, kind: SimGuest['kind'], spec: StoredBackupSpec): void {
+    const { node = guest.home, ageMs = defaultBackupAgeMs, storage = this.#chooseStorage(node), notes } = spec;
+    if (storage === undefined) return;
+    this.#all.add({
+      vmid: guest.vmid,
+      kind,
+      storage,
+      node,
+      atMs: this.#world.timers.now() - ageMs,
+      bytes: spec.archiveBytes ?? getArchiveBytes(guest),
+      compression: 'zst',
+      notes,
+      isProtected: spec.protected === true,
+      owner: spec.byProxroll === true ? 'proxroll' : 'user',
+    });
+  }
+
+  /** Unless the scenario names a storage, backups go to a backup server, else to a shared storage, else to a local one. */
+  #chooseStorage(node: string): string | undefined {
+    const usable = this.#world.storages.all.filter(({ content, nodes }) => content.includes('backup') && (nodes?.includes(node) ?? true));
+    return (usable.find(({ type }) => type === 'pbs') ?? usable.find(({ shared }) => shared) ?? usable[0])?.id;
+  }
+}
+
+/** Returns the size of a guest's compressed backup, which by default is an eighth of the disks in it. */
+export function getArchiveBytes(guest: SimGuest): number {
+  return guest.spec.archiveBytes ?? Math.max(1024, Math.round(guest.backedUpDisks.reduce((sum, { bytes }) => sum + bytes, 0) / 8));
+}

@@ -1,0 +1,43 @@
+/** Lists and deletes backups for `pvesh` and `pvesm`, following API2/Storage/Content.pm and the plugins of pve-storage. */
+import { isBackupStorageOnline } from '../../guests/backup.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+/** Only backups are listed, because proxroll queries no other content. */
+export function printStoredBackups(process: SimProcess, storage: string, vmid: string | undefined): number {
+  const { world, node } = process;
+  if (world.storages.find(storage) === undefined) return process.fail(255, `storage '${storage}' does not exist`);
+  if (!isBackupStorageOnline(world, storage, node)) return process.fail(255, `storage '${storage}' is not online`);
+  const rows = world.backups
+    .listOn(storage, node.name)
+    .filter((backup) => vmid === undefined || `${backup.vmid}` === vmid)
+    .map((backup) => ({
+      content: 'backup',
+      ctime: Math.floor(backup.atMs / 1000),
+      format: world.backups.getFormat(backup),
+      ...(backup.notes === undefined ? {} : { notes: backup.notes }),
+      ...(backup.isProtected ? { protected: 1 } : {}),
+      size: backup.bytes ?? 1,
+      subtype: backup.kind,
+      vmid: backup.vmid,
+      volid: world.backups.getVolid(backup),
+    }));
+  process.out(JSON.stringify(rows));
+  return 0;
+}
+
+/** A missing archive is only a warning on a folder storage, but an error on a backup server. */
+export function deleteStoredBackup(process: SimProcess, volid: string): number {
+  const { world, node } = process;
+  const [storage = ''] = volid.split(':');
+  if (!isBackupStorageOnline(world, storage, node)) return process.fail(255, `storage '${storage}' is not online`);
+  const backup = world.backups.listOn(storage, node.name).find((other) => world.backups.getVolid(other) === volid);
+  if (backup?.isProtected === true)
+    return process.fail(255, `cannot remove protected volume '${volid.slice(storage.length + 1)}' on '${storage}'`);
+  if (backup === undefined && world.storages.find(storage)?.type === 'pbs')
+    return process.fail(255, `snapshot of '${volid}' does not exist`);
+  if (backup === undefined) process.err(`disk image '${volid}' does not exist`);
+  else world.backups.remove(backup, 'deleted', world.log.isOperatorTyping ? 'user' : 'proxroll');
+  world.tasks.end(world.tasks.start(node, 'imgdel', backup === undefined ? storage : `${backup.vmid}@${storage}`), 'OK');
+  process.out(`Removed volume '${volid}'`);
+  return 0;
+}
