@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
 import type { ShellCommand } from '../../src/ports/shell.ts';
 import { createSimShell } from '../../sim/runtime/shell.ts';
 import type { World } from '../../sim/world/world.ts';
@@ -140,13 +139,6 @@ export class TaskReader {
     [
       /^systemctl enable --now (\S+\.timer)$/,
       ([unit]) => void (this.isTimerOn = unit === 'proxroll.timer' && existsSync(new URL(`../../systemd/${unit}`, import.meta.url))),
-    ],
-    [
-      /^pct push (\d+) \/usr\/share\/proxroll\/(\S+) (\S+) --perms 755$/,
-      async ([vmid, source, target = '']) => {
-        const { inside } = (await this.open()).world.guest(Number(vmid));
-        (inside ?? assert.fail(`guest ${vmid} has no system`)).files.set(target, readRepositoryFile(`share/${source}`));
-      },
     ],
     [
       /^ssh root@(\w+) '([^']+)'( < \/root\/\.ssh\/id_rsa\.pub)?$/,

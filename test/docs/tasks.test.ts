@@ -193,13 +193,13 @@ testTask('Update Pi-hole and Docker Compose', {
   async asWritten(start) {
     const reader = start();
     await reader.follow(1);
-    await reader.follow(2);
-    const [first = ''] = await reader.follow(3);
+    const [first = ''] = await reader.follow(2);
     const { world } = reader;
     assert.doesNotMatch(first, /ct 120/);
-    assert.deepEqual(listUpdateCommands(world), ['ct 110 (pihole): update-app', 'ct 120 (apps): update-app /opt/immich /opt/paperless']);
-    assert.match(world.guest(110).inside?.files.get('/usr/local/sbin/update-app') ?? '', /pihole -up/);
-    assert.match(world.guest(120).inside?.files.get('/usr/local/sbin/update-app') ?? '', /docker compose pull/);
+    assert.deepEqual(listUpdateCommands(world), [
+      'ct 110 (pihole): recipe:pihole',
+      'ct 120 (apps): recipe:docker-compose /opt/immich /opt/paperless',
+    ]);
     assert.deepEqual(countSnapshotsTaken(world, 110, 120), [1, 1]);
     assert.deepEqual(listKernels(world), [oldKernel, oldKernel, oldKernel]);
   },
@@ -207,15 +207,13 @@ testTask('Update Pi-hole and Docker Compose', {
     async 'when the new Pi-hole does not start'(start) {
       const reader = start({ systems: { 110: { updateCommand: { breaks: ['pihole-FTL.service'] } } } });
       await reader.follow(1);
-      await reader.follow(2);
-      const [result = ''] = await reader.follow(3, [6, 0]);
+      const [result = ''] = await reader.follow(2, [6, 0]);
       assert.ok(isRunningService(reader.world, 110, 'pihole-FTL.service'), result);
       assert.deepEqual(countPendingIn(reader.world, 110, 120), [2, 0]);
     },
     async 'when the other name server is down'(start) {
       const reader = start({ guests: { 111: { status: 'stopped' } } });
       await reader.follow(1);
-      await reader.follow(2);
       await reader.type('proxroll run pihole', 6);
       assert.deepEqual([listUpdateCommands(reader.world), reader.world.guest(110).interruptions], [[], []]);
     },

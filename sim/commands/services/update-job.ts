@@ -1,4 +1,5 @@
 /** Simulates the scripts that start the administrator's `update` command as a background job and read its state. */
+import { shippedRecipes } from '../../../src/model/recipes/shipped-recipes.mjs';
 import { startUpdateJobScript, updateJobStateScript } from '../../../src/stages/os-patching/clients/update-job.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import { SimProcess, type SimProgram } from '../../hosts/process.ts';
@@ -18,12 +19,22 @@ function findRunningJob({ processes }: SimNode): string | undefined {
 }
 
 function startUpdateJob({ world, node, argv }: SimProcess): number {
-  const [, , , , job = '', timeoutS = '', , command = '', aptPreferences = ''] = argv;
+  const [, , , , job = '', timeoutS = '', , code = '', aptPreferences = '', script = ''] = argv;
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
+  const command = describeCommand(job, code, script);
   world.log.recordCommand({ action: 'update-command', machine: node.name });
   world.log.record({ type: 'update-command', machine: node.name, job, command });
   void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000, aptPreferences);
   return 0;
+}
+
+/** Returns shell code as it is. A call of the delivered script becomes `recipe:NAME ARGUMENT...`, with the name that its content has. */
+function describeCommand(job: string, code: string, script: string): string {
+  const call = `exec sh ${job}/recipe`;
+  if (!code.startsWith(call)) return code;
+  const [name] = [...shippedRecipes].find(([, shipped]) => shipped === script) ?? [];
+  if (name === undefined) throw new Error(`the update job ${job} calls a recipe, but no shipped script was delivered`);
+  return `recipe:${name}${code.slice(call.length)}`;
 }
 
 /** If the machine goes down meanwhile, the job leaves no result. */

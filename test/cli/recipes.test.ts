@@ -1,0 +1,82 @@
+/** Names a recipe in the configuration of the whole program. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { Exit } from '../../src/cli/exit-codes.ts';
+import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { shippedRecipes } from '../../src/model/recipes/shipped-recipes.mjs';
+import { approvePlan, readReport, runTimer } from './approved-versions/program.ts';
+import type { SimulatedProgram } from './simulated-program.ts';
+
+const world = `
+nodes: { pve1: {} }
+guests:
+  110: { kind: lxc, name: dns, on: pve1, inside: { pending: [{ name: nano, from: '1', to: '2' }] } }
+  111: { kind: qemu, name: apps, on: pve1, config: { agent: '1' }, inside: {} }
+machines: { 192.0.2.6: { name: media } }`;
+const config = `
+guests: { patch: { dns: { update: 'recipe:pihole' }, apps: { update: "recipe:docker-compose '/opt/my app'" } } }
+machines: { media: { kind: linux, host: 192.0.2.6, update: 'recipe:community-scripts' } }`;
+
+const listUpdateCommands = ({ world: { log } }: SimulatedProgram) =>
+  log.entries.flatMap(({ event }) => (event.type === 'update-command' ? [`${event.machine}: ${event.command}`] : [])).sort();
+
+/** Gives the program another script for the rest of the test, as a new version of proxroll would. */
+function upgradeRecipe(context: TestContext, name: string): void {
+  const recipes = shippedRecipes as Map<string, string>;
+  const script = recipes.get(name) ?? assert.fail(`there is no recipe ${name}`);
+  recipes.set(name, `${script}echo done\n`);
+  context.after(() => recipes.set(name, script));
+}
+
+test('recipes reach a container, a VM and another machine, after a rehearsal that changes nothing', async () => {
+  const program = await approvePlan(world, config);
+  assert.match((await program.calls(['plan'])).out, /recipe:docker-compose '\/opt\/my app'/);
+  assert.match((await program.calls(['rehearse'])).out, /A run would finish/);
+  assert.deepEqual(listUpdateCommands(program), []);
+  assert.equal(await runTimer(program), Exit.ok, program.log);
+  assert.deepEqual(listUpdateCommands(program), [
+    'ct 110 (dns): recipe:pihole',
+    'media: recipe:community-scripts',
+    "vm 111 (apps): recipe:docker-compose '/opt/my app'",
+  ]);
+});
+
+test('an unknown recipe is a configuration error that lists the names', async () => {
+  const program = await approvePlan(world, config);
+  program.config = config.replace('recipe:pihole', 'recipe:pi-hole');
+  const { exit, out, err } = await program.calls(['config', 'check']);
+  assert.notEqual(exit, Exit.ok);
+  assert.match(`${out}${err}`.replaceAll(/\s+/g, ' '), /dns\.update.* must name one of the shipped recipes: .*recipe:pihole/);
+});
+
+test('a changed recipe needs a new approval', async (context) => {
+  const program = await approvePlan(world, config);
+  upgradeRecipe(context, 'pihole');
+  assert.equal(await runTimer(program), Exit.blocked, program.log);
+  assert.match(program.log, /ct 110 \(dns\): .*update command/);
+  assert.deepEqual(listUpdateCommands(program), []);
+  await program.calls(['approve', '--yes']);
+  assert.equal(await runTimer(program), Exit.ok, program.log);
+});
+
+test('a changed recipe that the plan does not use leaves the approval valid', async (context) => {
+  const program = await approvePlan(world, "guests: { patch: { dns: { update: 'recipe:pihole' } } }");
+  upgradeRecipe(context, 'docker-compose');
+  assert.equal(await runTimer(program), Exit.ok, program.log);
+});
+
+test('a paused run does not start a recipe that has changed', async (context) => {
+  const program = await approvePlan(world, config);
+  program.onRunEvent = (event) => {
+    if (event.type === 'step.started' && event.step === 'guests/ct 110 (dns)/upgrade')
+      void sendControlRequest(program.disk.open(), 'pause');
+  };
+  await runTimer(program);
+  assert.equal((await program.calls(['status'])).exit, Exit.paused);
+  program.onRunEvent = () => undefined;
+  upgradeRecipe(context, 'pihole');
+  upgradeRecipe(context, 'community-scripts');
+  assert.equal(await program.runs(), Exit.ok, program.log);
+  assert.deepEqual(listUpdateCommands(program), ["vm 111 (apps): recipe:docker-compose '/opt/my app'"]);
+  assert.match(await readReport(program), /update command was not run, because .* a new version of proxroll changed its recipe/);
+});
