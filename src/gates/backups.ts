@@ -2,7 +2,7 @@
 import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { formatDuration } from '../model/text/format.ts';
-import type { BackupAttempt, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
+import type { BackupAttempt, BackupListing, StoredBackup, GuestCreationOrRemoval } from '../model/guests/backup.ts';
 import { formatUnlockCommand, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
@@ -68,28 +68,35 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
 export function formatBackupAdvice(
   verdict: Exclude<BackupVerdict['kind'], 'ok'>,
   guests: readonly GuestFacts[],
-  { storages, tasks }: Pick<ClusterState, 'storages' | 'tasks'>,
+  { storages, tasks, backupListings = [] }: Pick<ClusterState, 'storages' | 'tasks' | 'backupListings'>,
 ): string {
   const isBackingUp = ({ node }: GuestFacts): boolean =>
     !tasks.known || tasks.value.some((task) => task.type === 'vzdump' && task.node === node);
   if (verdict === 'running' && guests.some(isBackingUp)) return 'wait until the backup has finished';
+  const repaired = verdict === 'unknown' ? backupListings.find(({ backups }) => !backups.known) : undefined;
   const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
-    const storage = chooseBackupStorage(node, valueOrDefault(storages, []));
+    const storage = chooseBackupStorage(node, valueOrDefault(storages, []), repaired);
     const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
     const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${storage ?? 'STORAGE'}`;
     return storage === undefined ? `${command}, after giving ${node} a storage for backups` : command;
   });
   if (verdict === 'missing') return commands.join('; ');
-  if (verdict === 'unknown') return `make that storage available, or make a new backup ${commands.join('; ')}`;
+  if (verdict === 'unknown') return `make that storage available; if there is still no recent backup, make one ${commands.join('; ')}`;
   // An interrupted backup has left its lock, so waiting would never end.
   const unlock = guests.map((guest) => `on ${guest.node}: ${formatUnlockCommand(guest)}`);
   return `make sure that no backup is running, then ${[...unlock, ...commands].join('; ')}`;
 }
 
-/** The storage `local` comes last, because it is on the node's root file system, which a backup can fill. It is vzdump's default. */
-function chooseBackupStorage(node: string, storages: readonly StorageFacts[]): string | undefined {
-  const usable = storages.filter((row) => row.node === node && row.available && row.content.includes('backup'));
-  return (usable.find(({ shared }) => shared) ?? usable.find(({ storage }) => storage !== 'local') ?? usable[0])?.storage;
+/**
+ * The storage `local` comes last, because it is on the node's root file system, which a backup can fill. It is vzdump's default.
+ *
+ * @param repaired The storage that the administrator is asked to make available first.
+ */
+function chooseBackupStorage(node: string, storages: readonly StorageFacts[], repaired: BackupListing | undefined): string | undefined {
+  const rows = storages.filter((row) => row.node === node && row.content.includes('backup'));
+  const usable = rows.filter(({ available }) => available);
+  const awaited = rows.find(({ storage }) => storage === repaired?.storage && (repaired.node ?? node) === node);
+  return (usable.find(({ shared }) => shared) ?? usable.find(({ storage }) => storage !== 'local') ?? awaited ?? usable[0])?.storage;
 }
 
 function findUnreadableStorage({ backupListings }: BackupState): string | undefined {

@@ -107,13 +107,27 @@ for (const [what, storages, advice] of [
   test(`advises a backup to ${what}`, () =>
     assert.equal(formatBackupAdvice('missing', [guest(101)], { storages, tasks: knownValue([]) }), advice));
 
+test('advises a backup to the storage that is to be repaired, rather than to the root file system', () => {
+  const advise = (listing: { readonly storage: string; readonly node?: string }): string =>
+    formatBackupAdvice('unknown', [guest(101)], {
+      storages: knownValue([local, { ...nfs, available: false }]),
+      tasks: knownValue([]),
+      backupListings: [{ ...listing, backups: unknownValue('it is not available') }],
+    });
+  assert.equal(
+    advise({ storage: 'nfs' }),
+    'make that storage available; if there is still no recent backup, make one on pve1: vzdump 101 --storage nfs',
+  );
+  assert.match(advise({ storage: 'nfs', node: 'pve2' }), /--storage local$/);
+});
+
 test('advises one command for each node, and only to wait if a backup is running', () => {
   const guests = [guest(101), guest(102, { node: 'pve2' }), guest(103)];
   const task = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: 0 };
   const cluster = { storages: knownValue([nfs, { ...nfs, node: 'pve2' }]), tasks: knownValue([task]) };
   assert.equal(
     formatBackupAdvice('unknown', guests, cluster),
-    'make that storage available, or make a new backup on pve1: vzdump 101 103 --storage nfs; on pve2: vzdump 102 --storage nfs',
+    'make that storage available; if there is still no recent backup, make one on pve1: vzdump 101 103 --storage nfs; on pve2: vzdump 102 --storage nfs',
   );
   assert.equal(formatBackupAdvice('running', guests, cluster), 'wait until the backup has finished');
   assert.equal(
