@@ -9,8 +9,8 @@ const newKernel = '7.0.14-30-pve';
 const old: NodeSpec = { pending: packageSets['release-9.3'] ?? [], newKernel };
 const upgraded: NodeSpec = { installed: { 'pve-manager': '9.3.1', 'pve-qemu-kvm': '11.1.3-1' }, newKernel };
 
-async function createProgram(differences: Partial<WorldSpec>, config = '') {
-  const program = await SimulatedProgram.make({ world: { ...threeNodeWorld, ...differences }, ownNode: 'pve1', config });
+async function createProgram(differences: Partial<WorldSpec>, config = '', ownNode = 'pve1') {
+  const program = await SimulatedProgram.make({ world: { ...threeNodeWorld, ...differences }, ownNode, config });
   const show = async (command: string): Promise<string> => {
     const { out, err } = await program.calls(command.split(' '));
     await program.ends();
@@ -50,6 +50,30 @@ test('asks for a run of the node that runs proxroll if it is the only target, af
     program.world.guests.all.flatMap(({ interruptions }) => interruptions),
     [],
   );
+});
+
+test('does not ask for a run of one node that would be refused for lack of a canary', async () => {
+  const { show } = await createProgram(
+    { nodes: { pve1: old, pve2: old, pve3: upgraded } },
+    'nodes: { pve2: { receive_guests: false } }\nguests: { canaries: { 102: db } }',
+  );
+  assert.match(await show('run --node pve1 --yes'), /no canary VM can try/);
+  const output = await show('check');
+  assert.match(output, /vm 103 \(mail\) cannot be migrated off pve3/);
+  assert.doesNotMatch(output, /--node pve1/);
+});
+
+test('asks for a run of one node only after the blockers that would refuse that run', async () => {
+  const { show } = await createProgram(
+    {
+      nodes: { pve1: upgraded, pve2: old },
+      quorum: { qdevice: {} },
+      guests: { 101: { kind: 'qemu', name: 'web', on: 'pve1' }, 102: { kind: 'qemu', name: 'db', on: 'pve2', storage: 'local' } },
+    },
+    '',
+    'pve2',
+  );
+  assert.match(await show('check'), /vm 102 \(db\) cannot be migrated off pve2.*vm 101 \(web\) cannot be migrated.*run --node pve2/);
 });
 
 test('refuses to drain the only node with the new QEMU', async () => {

@@ -21,7 +21,7 @@ export const optionalExplanationFields: Fields<Partial<Pick<Finding, 'headline' 
 
 const subjectField = [machineTitle, 'What is affected, such as `cluster`, `pve2` or `vm 101 (db)`.'] as const;
 
-const fix = object<NonNullable<Finding['fixes']>[number]>({
+const fix = object<Omit<NonNullable<Finding['fixes']>[number], 'startsRun'>>({
   how: [text, 'What to do.', { as: 'description' }],
   lines: [optional(texts), 'The lines to append to the configuration file.'],
   shutsDown: [flag, 'True if the affected guests would be down while their node reboots.'],

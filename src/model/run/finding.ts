@@ -47,6 +47,8 @@ export interface SuggestedFix {
   readonly lines?: readonly string[];
   /** True if this fix means that the affected guests are down while their node reboots. */
   readonly shutsDown?: true;
+  /** True if this fix includes a run, which other blockers can refuse. */
+  readonly startsRun?: true;
 }
 
 /** A finding offers the best fix and at most two others. `proxroll explain` has the rest. */

@@ -3,7 +3,7 @@
  * so `proxroll check` can run the same ones. All findings are collected, so that one problem never hides another.
  */
 import type { Config } from '../../../config/schema.ts';
-import type { Finding } from '../../../model/run/finding.ts';
+import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { checkAlertmanager } from './cluster/alerts.ts';
 import { checkBackups } from './guests/backups.ts';
@@ -104,7 +104,7 @@ export type CheckName = (typeof preflightChecks)[number][0];
  * Runs all preflight checks.
  *
  * @param scope Describes what the run is about to do. Temporary changes that the run itself has made are not reported as problems.
- * @returns The findings in the order of the checks.
+ * @returns The findings in the order of the checks, except that a blocker whose fix is a run comes last, because the others may refuse that run.
  */
 export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {
   const context = createPreflightContext(cluster, config, scope);
@@ -117,5 +117,6 @@ export function runPreflightChecks(cluster: ClusterState, config: Config, scope:
           : runCheckForDrain(name, runCheck, context);
     return drafts.map((draft) => ({ check: name, ...draft }));
   });
-  return addStorageConsumerWarnings(findings, cluster);
+  const needsRun = (finding: Finding): boolean => isBlockingFinding(finding) && finding.fixes?.some(({ startsRun }) => startsRun) === true;
+  return addStorageConsumerWarnings([...findings.filter((finding) => !needsRun(finding)), ...findings.filter(needsRun)], cluster);
 }

@@ -1,4 +1,5 @@
 /** Checks that a canary guest can try each update of QEMU and LXC, and that none has failed on it. */
+import type { Config } from '../../../../config/schema.ts';
 import { isGuestEnrolled } from '../../../../gates/health-baseline.ts';
 import {
   formatPackageRollbackAdvice,
@@ -27,7 +28,13 @@ import type { PackageVersion } from '../../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { describeUnreadableTrials } from '../nodes/failed-kernels.ts';
-import { willEvacuateGuest, type FindingWithoutCheckName, type PreflightCheck, type PreflightContext } from '../check-context.ts';
+import {
+  createPreflightContext,
+  willEvacuateGuest,
+  type FindingWithoutCheckName,
+  type PreflightCheck,
+  type PreflightContext,
+} from '../check-context.ts';
 
 export const checkCanaries: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
@@ -43,6 +50,12 @@ export const checkCanaries: PreflightCheck = (context) => {
     ...canaries.flatMap((one) => describeCanary(one, context)),
   ];
 };
+
+/** Returns whether `proxroll run --node` would be refused for its canaries. Those of other nodes get no turn in such a run. */
+export function doCanariesBlockRunOf(node: string, cluster: ClusterState, { manualNode: _drained, ...config }: Config): boolean {
+  const findings = checkCanaries(createPreflightContext(cluster, config, { when: 'start', only: [node] }));
+  return [findings].flat().some(({ severity }) => severity === 'blocker');
+}
 
 function toSuspect({ package: name, version, isInstalledByHand }: CanaryFailure): SuspectVersion {
   return { name, version, isInstalledByHand };
@@ -113,7 +126,7 @@ function describeCanariesInUse(context: PreflightContext): readonly FindingWitho
             ? { evidence: `it may serve ${describeUnidentifiedStorage(unidentified)}`, advice: suggestNamingStorageServer(unidentified) }
             : {
                 evidence: `it provides the storage for ${formatList(consumers.map(formatGuestTitle))}`,
-                advice: 'name another guest in guests.canaries, or stop those guests before the run',
+                advice: `replace it in guests.canaries with a ${guest.kind === 'qemu' ? 'VM' : 'container'} on ${guest.node} that serves no storage, or stop those guests before the run`,
               }),
         },
       ];

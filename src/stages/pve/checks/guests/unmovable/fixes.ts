@@ -71,12 +71,13 @@ function findFix(
   const actions = describeActions(needed);
   if (actions.length > maxActions || !canAllBePlaced(needed, { cluster, config }, context)) return undefined;
   const isSmall = needed.every(({ changes }) => changes.every(({ cost }) => cost === 'small'));
-  if (policy === undefined) return actions.length === 0 ? undefined : { fix: { how: actions.join(', and ') }, isSmall };
+  const run = needed.some(({ changes }) => changes.some(({ startsRun }) => startsRun)) ? ({ startsRun: true } as const) : {};
+  if (policy === undefined) return actions.length === 0 ? undefined : { fix: { how: actions.join(', and '), ...run }, isSmall };
   // The new policy is beside the point if the same changes are enough without it.
   if (canAllBePlaced(needed, context, context) && needed.every((one) => canMigrate(applyChanges({ ...context, ...one }, one.changes))))
     return undefined;
   const fix = describeGuestPolicyFix(policy, guests, context);
-  return { fix: { ...fix, how: [...actions, fix.how].join(', and ') }, isSmall };
+  return { fix: { ...fix, how: [...actions, fix.how].join(', and '), ...run }, isSmall };
 }
 
 /**
@@ -134,9 +135,11 @@ function listPlacedGuests({ placed }: GuestPlacementResult, { cluster: { guests 
 /** Describes each action once. If only some guests need an action, its text names them, unless its commands already do. */
 function describeActions(needed: readonly GuestChanges[]): readonly string[] {
   // Snapshots must be gone before any disk is moved, also if another guest is the first to need the move.
+  // A run comes last, because it may have to move the other guests.
+  const getRank = ({ cost, startsRun }: ManualChange): number => (cost === 'destructive' ? 0 : startsRun === true ? 2 : 1);
   const all = needed
     .flatMap(({ guest, changes }) => changes.map((change) => ({ guest, ...change })))
-    .sort((a, b) => Number(b.cost === 'destructive') - Number(a.cost === 'destructive'));
+    .sort((a, b) => getRank(a) - getRank(b));
   return [...new Set(all.map(({ action }) => action))].map((action) => {
     const same = all.filter((change) => change.action === action);
     const commands = [...new Set(same.flatMap((change) => change.commands ?? []))];

@@ -20,6 +20,7 @@ import { knownValue, mapQueryResult, valueOrDefault } from '../../../../../model
 import { formatList } from '../../../../../model/text/format.ts';
 import { withPendingPackages } from '../../../../../model/cluster/node-versions.ts';
 import { findVersionObstacles } from '../../../../../model/guests/version-obstacles.ts';
+import { doCanariesBlockRunOf } from '../canaries.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
@@ -34,6 +35,7 @@ export interface ManualChange {
   readonly commands?: readonly string[];
   /** A `small` change is better than a shutdown. A `large` one takes real work or is not always possible. */
   readonly cost: 'small' | 'large' | 'destructive';
+  readonly startsRun?: true;
   readonly apply: (facts: MigrationFacts) => MigrationFacts;
 }
 
@@ -326,9 +328,9 @@ function patchTargetFirst(facts: MigrationFacts): readonly ManualChange[] {
   const runs = patchable.flatMap((node): readonly ManualChange[] => {
     const apply = replaceNodes([withPendingPackages(node)]);
     const commands = [...(isRunUnfinished ? ['proxroll cancel'] : []), `proxroll run --node ${node.name}`];
-    return isRefusedBy(node.name, apply(facts).cluster)
+    return isRefusedBy(node.name, apply(facts).cluster) || doCanariesBlockRunOf(node.name, cluster, config)
       ? []
-      : [{ action: `patch ${node.name} on its own first`, commands, cost: 'small', apply }];
+      : [{ action: `patch ${node.name} on its own first`, commands, cost: 'small', startsRun: true, apply }];
   });
   const { versions } = host.facts;
   const matchSource = (node: NodeFacts): NodeFacts =>
