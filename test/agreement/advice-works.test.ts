@@ -46,6 +46,8 @@ for (const [seed, obstacle] of [
   [87000027, 'two misplaced canaries, of which one would not return to its node'],
   [87000093, 'a target node that must be patched on its own first'],
   [87000148, 'corosync links that the UniFi controller does not list'],
+  [87000223, 'a canary that serves a storage'],
+  [87000239, 'a guest without a backup while the backup storage is unavailable'],
 ] as const)
   test(`advice works for ${obstacle}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);

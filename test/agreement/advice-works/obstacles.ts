@@ -2,7 +2,7 @@
 import type { RandomStream } from '../../../sim/runtime/random.ts';
 import { GiB, type GuestSpec, type MachineSpec } from '../../../sim/world/spec.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
-import { addFile, appendConfig, editGuests, editNodes, editWorld, listGuests, listNodeNames, type ChangedSite } from './site.ts';
+import { addBridge, addFile, appendConfig, editGuests, editNodes, editWorld, listGuests, listNodeNames, type ChangedSite } from './site.ts';
 
 interface Victim {
   readonly vmid: number;
@@ -34,8 +34,7 @@ const withOwnFile =
   (site, { guest }) =>
     addFile(site, [guest.on], path, text);
 
-const withOwnBridge: GuestObstacle = (site, { guest }) =>
-  editNodes(site, [guest.on], ({ links = ['eno1', 'vmbr0'] }) => ({ links: [...new Set([...links, 'vmbr7'])] }));
+const withOwnBridge: GuestObstacle = (site, { guest }) => addBridge(site, [guest.on], 'vmbr7');
 
 const localDisk = withSpec({ storage: 'local' });
 const detachedDisk = withLines({ unused0: 'local:VMID/vm-VMID-disk-7.raw' });

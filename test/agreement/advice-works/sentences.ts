@@ -3,7 +3,17 @@ import { isMap, parse, parseDocument } from 'yaml';
 import { listGuestAddresses } from '../../../sim/guests/guest.ts';
 import { GiB, type GuestSpec, type WorldSpec } from '../../../sim/world/spec.ts';
 import { listVmids, type PrintedProblem } from './printed-problems.ts';
-import { addFile, appendConfig, editGuestLines, editGuests, editNodes, editWorld, listNodeNames, type ChangedSite } from './site.ts';
+import {
+  addBridge,
+  addFile,
+  appendConfig,
+  editGuestLines,
+  editGuests,
+  editNodes,
+  editWorld,
+  listNodeNames,
+  type ChangedSite,
+} from './site.ts';
 
 /**
  * - `destroys`: data or a device is gone afterwards.
@@ -136,6 +146,28 @@ const configurationSentences: readonly Sentence[] = [
     (site) => ({ ...site, config: editSetting(site, ['upgrade_also'], undefined).config.replaceAll('upgrade: security', 'upgrade: full') }),
   ],
   [
+    /decide with guests\.patch\.(\d+): (\{.*?\}|\S+)/,
+    (site, { words: [vmid = '', entry = ''] }) => editSetting(site, ['guests', 'patch', vmid], parse(entry.replace('VALUE', 'false'))),
+  ],
+  [
+    /set snapshot under guests\.patch\.(\d+)/,
+    (site, { words: [vmid = ''] }) => {
+      const path = ['guests', 'patch', vmid];
+      const name = site.world.guests?.[Number(vmid)]?.name;
+      const isMapping = isMap(parseDocument(site.config, { uniqueKeys: false, stringKeys: true }).getIn(path));
+      return isMapping ? editSetting(site, [...path, 'snapshot'], false) : editSetting(site, path, { name, snapshot: false });
+    },
+  ],
+  [
+    /replace it in guests\.canaries with a (VM|container) on (\S+) that serves no storage/,
+    (start, { words: [kind, on = ''], vmids: [old = 0] }) => {
+      const [vmid, name] = [old + 5000, `canary${old}`];
+      const guest: GuestSpec = { kind: kind === 'VM' ? 'qemu' : 'lxc', name, on, memoryBytes: GiB / 4 };
+      const site = editWorld(start, { guests: { ...start.world.guests, [vmid]: guest } });
+      return editSetting(editSetting(site, ['guests', 'canaries', `${vmid}`], name), ['guests', 'canaries', `${old}`], undefined);
+    },
+  ],
+  [
     /change that entry to false/,
     (site, { problem }) => editSetting(site, ['guests', 'patch', /guests\.patch\.(\S+)/.exec(problem.evidence)?.[1] ?? ''], false),
   ],
@@ -255,7 +287,7 @@ const guestSentences: readonly Sentence[] = [
     },
   ],
   [
-    pattern(`(?:repair the replication to|keep a recent replica of the guest on) ${names}`),
+    pattern(`(?:repair the replication to|keep a recent replica of (?:the|each) guest on) ${names}`),
     (site, { words, vmids }) =>
       editGuests(site, vmids, ({ replicas }) => ({
         replicas: { ...replicas, ...Object.fromEntries(split(words[0]).map((node) => [node, { ageMs: 60_000 }])) },
@@ -309,7 +341,9 @@ const guestSentences: readonly Sentence[] = [
 ];
 
 function stopGuests(site: ChangedSite, vmids: readonly number[]): ChangedSite {
-  return editGuests({ ...site, stopped: [...site.stopped, ...vmids] }, vmids, ({ ha }) => ({
+  // Each simulation begins with these guests stopped, so an earlier command can no longer resume them.
+  const commands = site.commands.filter(({ line }) => vmids.every((vmid) => line !== `qm resume ${vmid}`));
+  return editGuests({ ...site, commands, stopped: [...site.stopped, ...vmids] }, vmids, ({ ha }) => ({
     status: 'stopped',
     ...(ha === undefined ? {} : { ha: { state: 'stopped' } }),
   }));
@@ -318,12 +352,22 @@ function stopGuests(site: ChangedSite, vmids: readonly number[]): ChangedSite {
 const clusterSentences: readonly Sentence[] = [
   // The sentence matches only together with its commands, which the administrator then runs.
   [/patch \S+ on its own first(?=: (?:«proxroll cancel» )?«proxroll run --node )/, doNothing],
+  [
+    /give another node the same pve-manager and QEMU as ([\w-]+)/,
+    (site, { words: [source = ''] }) => {
+      const newer = site.world.nodes[source]?.installed ?? {};
+      return editNodes(site, listNodeNames(site), ({ installed, pending = [] }) => ({
+        installed: { ...installed, ...newer },
+        pending: pending.filter(({ name }) => !(name in newer)),
+      }));
+    },
+  ],
   [/add a quorum device:? «pvecm qdevice setup»/, (site) => editWorld(site, { quorum: { qdevice: {} } })],
   [/remove the device with: «pvecm qdevice remove»/, (site) => editWorld(site, { quorum: {} }), 'destroys'],
   [/make sure that corosync-qdevice is connected and voting on every node \(.*?\)/, connectQdevice],
   [/run corosync-qnetd on a machine outside the cluster/, (site) => editWorld(site, { quorum: { qdevice: {} } })],
   [
-    /give the nodes a route to the quorum device that avoids this guest|connect the nodes without that guest/,
+    /give the nodes a route to the quorum device that avoids this guest|connect the nodes without (?:that|this) guest/,
     (site, { vmids }) => editWorld(site, { routes: (site.world.routes ?? []).filter(({ through = 0 }) => !vmids.includes(through)) }),
   ],
   [pattern(String.raw`give ${names} one vote \(.*?\)`), (site, { words }) => editNodes(site, split(words[0]), () => ({ votes: 1 }))],
@@ -333,11 +377,7 @@ const clusterSentences: readonly Sentence[] = [
     /bring all nodes and any quorum device back online before \S+ reboots|bring the missing nodes or the quorum device back; .*/,
     (site) => connectQdevice(startNodes(site, listNodeNames(site))),
   ],
-  [
-    /bring up the bridge (\S+) on the other nodes/,
-    (site, { words }) =>
-      editNodes(site, listNodeNames(site), ({ links = ['eno1', 'vmbr0'] }) => ({ links: [...new Set([...links, ...words])] })),
-  ],
+  [/bring up the bridge (\S+) on the other nodes/, (site, { words: [bridge = ''] }) => addBridge(site, listNodeNames(site), bridge)],
   [
     pattern(String.raw`make storage (\S+) available on ${names}`),
     (site, { words: [id = '', nodes] }) => makeStorageAvailable(site, id, split(nodes)),
@@ -345,12 +385,14 @@ const clusterSentences: readonly Sentence[] = [
   [
     /make the storage available again|make that storage available/,
     (site, { problem }) => {
-      const [, storage = '', node = ''] = /storage (\S+) is not available on ([\w-]+)/.exec(`${problem.title} ${problem.evidence}`) ?? [];
+      const [, storage = '', nodes] =
+        pattern(String.raw`storage (\S+) is not available on ${names}`).exec(`${problem.title} ${problem.evidence}`) ?? [];
       const server = site.world.storages?.[storage]?.servedBy;
-      const repaired = makeStorageAvailable(site, storage, [node]);
+      const repaired = makeStorageAvailable(site, storage, split(nodes));
       return server === undefined ? repaired : editGuests(repaired, [server], () => ({ status: 'running' }));
     },
   ],
+  [/if there is still no recent backup, make one(?= on \S+: «vzdump )/, doNothing],
   [
     /free up space on storage (\S+) of the other nodes/,
     (site, { words: [storage = ''] }) =>
@@ -394,6 +436,14 @@ const machineSentences: readonly Sentence[] = [
     'patches-otherwise',
   ],
   [/install proxroll on that host, where it also looks after the guests/, doNothing, 'patches-otherwise'],
+  [
+    // The list ends with the command that lifts a rejection.
+    /to see the rejections and lift one: «proxroll reject»/,
+    (site, { problem }) => {
+      const lines = ['proxroll reject', `proxroll reject --lift ${/rejected: (\S+)/.exec(problem.evidence)?.[1] ?? ''}`];
+      return { ...site, commands: [...site.commands, ...lines.map((line) => ({ host: site.ownNode, line }))] };
+    },
+  ],
   [
     /start the machine if it is off/,
     (site, { problem }) => {

@@ -19,7 +19,9 @@ export class TypedCommandError extends Error {}
 
 /** @throws TypedCommandError if one of the site's commands fails. */
 export async function openSite(site: ChangedSite): Promise<SimulatedProgram> {
-  const program = await openCluster(site);
+  // A guest that does not shut down pauses a run. That is a fault which no advice can foresee, and pauses have their own property.
+  const slow = listGuests(site).flatMap(([vmid, { shutdownMs }]) => (shutdownMs === undefined ? [] : [vmid]));
+  const program = await openCluster(editGuests(site, slow, () => ({ shutdownMs: 10_000 })));
   const { world, clock } = program;
   for (const { host, line } of site.commands) {
     const [name = '', ...args] = line.split(' ');
@@ -70,6 +72,17 @@ export function editGuestLines(
 
 export function addFile(site: ChangedSite, nodes: readonly string[], path: string, text = ''): ChangedSite {
   return editNodes(site, nodes, ({ files }) => ({ files: { ...files, [path]: text } }));
+}
+
+/** Proxmox VE also adds the bridge to the network changes that wait for the next boot. */
+export function addBridge(site: ChangedSite, nodes: readonly string[], bridge: string): ChangedSite {
+  const stagedPath = '/etc/network/interfaces.new';
+  return editNodes(site, nodes, ({ links = ['eno1', 'vmbr0'], files }) => {
+    if (links.includes(bridge)) return {};
+    const staged = files?.[stagedPath];
+    const stanza = `auto ${bridge}\niface ${bridge} inet manual\n\tbridge-ports none`;
+    return { links: [...links, bridge], ...(staged === undefined ? {} : { files: { ...files, [stagedPath]: `${staged}\n\n${stanza}` } }) };
+  });
 }
 
 export function appendConfig(site: ChangedSite, lines: readonly string[]): ChangedSite {
