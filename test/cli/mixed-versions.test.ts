@@ -54,8 +54,8 @@ test('asks for a run of the node that runs proxroll if it is the only target, af
 
 test('does not ask for a run of one node that would be refused for lack of a canary', async () => {
   const { show } = await createProgram(
-    { nodes: { pve1: old, pve2: old, pve3: upgraded } },
-    'nodes: { pve2: { receive_guests: false } }\nguests: { canaries: { 102: db } }',
+    { nodes: { pve1: old, pve2: {}, pve3: upgraded } },
+    'nodes: { pve2: { receive_guests: false } }\nguests: { canaries: { 103: mail } }',
   );
   assert.match(await show('run --node pve1 --yes'), /no canary VM can try/);
   const output = await show('check');
