@@ -140,7 +140,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#certificate.failed{{ end }}'
 
       - alert: ProxrollUpdatesUnknown
-        expr: proxroll_update_status{status=~"unknown|stale"} == 1
+        expr: proxroll_update_status{status=~"unknown|stale"} == 1 unless ignoring (status) proxroll_updates_command_only == 1
         for: 1d
         labels: { severity: warning }
         annotations:

@@ -67,6 +67,8 @@ export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: s
   machine.units.clear();
   machine.jobs.clear();
   machine.rebootRequired = [];
+  // Home Assistant OS keeps `/var` in memory.
+  if (machine.system === 'haos') for (const path of machine.files.keys()) if (path.startsWith('/var/')) machine.files.delete(path);
   machine.bootedAtMs = world.timers.now();
   machine.bootId = bootId;
   machine.serving.daemon = undefined;

@@ -224,7 +224,7 @@ export interface FileSystemSpec {
   readonly freeBytes: number;
 }
 
-export const osNames = ['debian', 'fedora', 'alpine', 'arch', 'suse'] as const;
+export const osNames = ['debian', 'fedora', 'alpine', 'arch', 'suse', 'haos'] as const;
 export type OsName = (typeof osNames)[number];
 
 export interface OsSpec extends Pick<
@@ -292,6 +292,8 @@ export interface UpdateCommandSpec {
   readonly breaks?: readonly string[];
   /** The command installs all pending packages, as many community scripts do. With `without-pins` it drops its environment first. */
   readonly upgrades?: 'all' | 'without-pins';
+  /** The command creates `/run/reboot-required`. */
+  readonly requestsReboot?: boolean;
 }
 
 /** A certificate authority whose files belong to one user of the machine. */

@@ -45,6 +45,7 @@ const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
   fedora: /^(apk|apt-.*|dpkg.*|netstat|pacman|zypper)$/,
   alpine: /^(apt-.*|dnf|dpkg.*|journalctl|pacman|rpm|ss|systemctl|systemd-run|zypper)$/,
   arch: /^(apk|apt-.*|dnf|dpkg.*|netstat|rpm|zypper)$/,
+  haos: /^(apk|apt-.*|dnf|dpkg.*|pacman|rpm|ss|zypper)$/,
   suse: /^(apk|apt-.*|dnf|dpkg.*|netstat|pacman)$/,
 };
 

@@ -89,7 +89,11 @@ export function overrideConfigWithMachineSettings<C extends Pick<Config, 'upgrad
   { upgrade, hold_paths }: MachineSettings,
 ): C {
   if (upgrade === undefined && hold_paths === undefined) return config;
-  return { ...config, upgrade: upgrade ?? config.upgrade, hold_paths: hold_paths ?? config.hold_paths };
+  return {
+    ...config,
+    upgrade: upgrade === undefined || upgrade === 'command' ? config.upgrade : upgrade,
+    hold_paths: hold_paths ?? config.hold_paths,
+  };
 }
 
 /** Returns the maximum allowed age of a guest's newest backup, or `undefined` if the configuration does not require a recent backup. */

@@ -9,6 +9,8 @@ export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
 export interface RollbackDecisionInput {
   /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
   readonly setting: boolean | 'keep';
+  /** True if the guest has `upgrade: command` but no working `checks`. Its update may replace services, so nothing else proves damage. */
+  readonly lacksChecks?: boolean;
   /** True if the guest is managed by HA. The HA manager could then start the guest in the middle of the rollback. */
   readonly isHaManaged: boolean;
   readonly isSnapshotOfThisRun: boolean;
@@ -21,12 +23,13 @@ export interface RollbackDecisionInput {
   readonly isCausedByUpgrade: boolean;
 }
 
-export type RollbackRefusal = 'not-enabled' | 'ha-managed' | 'foreign-snapshot' | 'other-cause' | 'age-unknown' | 'too-old';
+export type RollbackRefusal = 'not-enabled' | 'no-checks' | 'ha-managed' | 'foreign-snapshot' | 'other-cause' | 'age-unknown' | 'too-old';
 
 export type RollbackDecision = { readonly allowed: true } | { readonly allowed: false; readonly reason: RollbackRefusal };
 
 export function decideRollback(facts: RollbackDecisionInput): RollbackDecision {
   if (facts.setting !== true) return refuse('not-enabled');
+  if (facts.lacksChecks === true) return refuse('no-checks');
   if (facts.isHaManaged) return refuse('ha-managed');
   if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');
   if (!facts.isCausedByUpgrade) return refuse('other-cause');

@@ -24,10 +24,10 @@ import type { Argv } from '../ports/shell.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/machine-settings.ts';
 import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
-import { inspectMachineOrSkip, type PatchableMachineInspection } from '../stages/os-patching/create-stage.ts';
+import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
 import { findSnapshotObstacle } from '../stages/os-patching/rollback/snapshot-support.ts';
-import { summarizePendingUpdates, type MachineInspection } from '../stages/os-patching/inspect-machine.ts';
+import { summarizePendingUpdates, type MachineInspection, type PatchableMachineInspection } from '../stages/os-patching/inspection.ts';
 import {
   applianceProductsByMachineKind,
   getEffectiveMachineConfig,
@@ -165,6 +165,8 @@ async function inspectGuestOrMachine(
   const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }) };
   const patchStatus = buildPatchStatus(machine, inspection, row);
   const nowMs = runtime.ports.clock.now();
+  if (inspection.kind === 'patchable' && inspection.commandOnly !== undefined)
+    return { patchStatus, row: { ...row, reading: buildCommandOnlyReading(machine, inspection, nowMs) } };
   if (observed === undefined) {
     const count = patchStatus?.packages;
     const countOnly = count === undefined ? {} : { reading: buildCountOnlyReading(count, nowMs) };
@@ -224,7 +226,7 @@ async function findPlanningObstacle(
   runtime: Runtime,
 ): Promise<SkipReason | undefined> {
   const { config } = runtime;
-  const { packages, restartDue } = summarizePendingUpdates(inspection);
+  const { packages, restartDue } = summarizePendingUpdates(inspection) ?? {};
   const changesSoftware = packages !== 0 || machine.settings.update !== undefined;
   if (!changesSoftware && restartDue !== true) return undefined;
   const id = getMachineId(machine);
@@ -240,6 +242,25 @@ async function findPlanningObstacle(
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {
   const unknown = unknownValue('this system reports only the number of pending updates, without details');
   return { readAtMs, unnamedUpdates, updates: [], keptBack: [], heldPackages: [], listsFetchedAtMs: unknown, restartReasons: unknown };
+}
+
+/** Only the command can ask for a restart, so the lack of a request does not show that none is needed. */
+function buildCommandOnlyReading(machine: MachineToPatch, inspection: PatchableMachineInspection, readAtMs: number): UpdateReading {
+  const { restart } = inspection;
+  const unknown = unknownValue('only its update command updates it');
+  return {
+    readAtMs,
+    isCommandOnly: true,
+    ...omitUndefined({ unnamedUpdates: summarizePendingUpdates(inspection)?.packages }),
+    updates: [],
+    keptBack: [],
+    heldPackages: [],
+    listsFetchedAtMs: unknown,
+    restartReasons: valueOrDefault(restart, []).length > 0 ? restart : unknown,
+    ...(findRestartBlocker(machine) === undefined
+      ? {}
+      : describeManualRestart(restart, formatManualRestartAdvice(machine.title, machine.guest))),
+  };
 }
 
 function buildPatchStatus(machine: MachineToPatch, inspection: MachineInspection, row: InventoryRow): InspectedTarget['patchStatus'] {

@@ -89,7 +89,8 @@ export async function collectInventory(
   const schedules = listUpgradingSchedules(runtime.config, cluster);
   const addSchedules = (row: InventoryRow): InventoryRow => {
     if (schedules === undefined || !row.enrolled) return row;
-    const including = schedules.filter(({ nodes, includesMachine }) =>
+    const suitable = schedules.filter(({ isSecurityOnly }) => !isSecurityOnly || row.reading?.isCommandOnly !== true);
+    const including = suitable.filter(({ nodes, includesMachine }) =>
       row.kind === 'node' ? nodes.includes(row.name) : includesMachine(getInventoryRowStage(row, runtime), row.title),
     );
     return { ...row, schedules: including.map(({ name }) => name) };

@@ -5,6 +5,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { resolvePackageListTime } from '../model/inventory/merge.ts';
 import { explainStalePackageLists } from '../model/inventory/status.ts';
+import { isCommandOnlyPlan } from '../model/plan/command-only.ts';
 import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import type { Finding } from '../model/run/finding.ts';
@@ -24,7 +25,9 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
   const { cluster, plan, findings } = planned;
   const withoutUpdates = new Set([
     ...plan.skippedMachines.filter(isSkippedAsUpToDate).map(({ subject }) => subject),
-    ...(plan.machines ?? []).filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine)).map(({ node }) => node),
+    ...(plan.machines ?? [])
+      .filter((machine) => machine.set === undefined && findPlannedUpdateCommand(machine) && !isCommandOnlyPlan(machine))
+      .map(({ node }) => node),
   ]);
   if (withoutUpdates.size === 0) return planned;
   // A failed refresh also updates apt's time stamp, so only the inventory knows that it failed.

@@ -218,6 +218,9 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     'The status that proxroll updates shows for the node or machine, as a label.',
     updates.map((item) => [1, { ...getLabels(item), status: item.status }]),
   );
+  perInventoryRow('updates_command_only', 'Is 1 if the updates are unknown only because the machine has upgrade: command.', (item) =>
+    item.isCommandOnly === true ? 1 : undefined,
+  );
   perInventoryRow('updates_available', 'Available updates, including those that no run will install.', ({ counts }) => counts?.pending);
   perInventoryRow('updates_security', 'Available updates that are known to be security updates.', ({ counts }) => counts?.security);
   perInventoryRow(

@@ -283,6 +283,8 @@ tests:
       - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x9000' }
       - { series: 'proxroll_update_status{cluster="homelab",stage="pve",machine="pve1",status="up-to-date"}', values: '1x2400' }
       - { series: 'proxroll_update_status{cluster="homelab",stage="machines",machine="nas",status="stale"}', values: '1x2400' }
+      - { series: 'proxroll_update_status{cluster="homelab",stage="machines",machine="home",status="unknown"}', values: '1x2400' }
+      - { series: 'proxroll_updates_command_only{cluster="homelab",stage="machines",machine="home"}', values: '1x2400' }
       - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '0x2400' }
       - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2"}', values: '0x2400' }
       - { series: 'proxroll_support_end_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2"}', values: '604800x2400' }

@@ -189,6 +189,11 @@ PRETTY_NAME="Arch Linux"
 ID=arch
 BUILD_ID=rolling
 `,
+  haos: `NAME="Home Assistant OS"
+ID=haos
+VERSION_ID=16.3
+PRETTY_NAME="Home Assistant OS 16.3"
+`,
   suse: `NAME="openSUSE Leap"
 VERSION="15.6"
 ID="opensuse-leap"

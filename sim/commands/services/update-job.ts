@@ -40,7 +40,7 @@ function describeCommand(job: string, code: string, script: string): string {
 /** If the machine goes down meanwhile, the job leaves no result. */
 async function superviseCommand(process: SimProcess, job: string, timeoutMs: number, aptPreferences: string): Promise<void> {
   const { node, world } = process;
-  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [], upgrades } = node.updateCommand;
+  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [], upgrades, requestsReboot = false } = node.updateCommand;
   node.files.set(`${job}/log`, prints.map((line) => `${line}\n`).join(''));
   node.processes.add(process);
   const hasEnded = await process.wait(Math.min(forMs, timeoutMs));
@@ -55,6 +55,7 @@ async function superviseCommand(process: SimProcess, job: string, timeoutMs: num
     world.log.record({ type: 'update-command.upgraded', machine: node.name, installed, readsPins });
   }
   node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
+  if (requestsReboot) node.rebootRequired = [...new Set([...node.rebootRequired, 'application'])];
   node.services = node.services.filter((name) => !breaks.includes(name));
   node.failedUnits = [...new Set([...node.failedUnits, ...breaks])];
 }

@@ -49,7 +49,7 @@ export function addOperatingSystemsToWorld(
   return { ...world, guests: Object.fromEntries(guests), ...(others.length === 0 ? {} : { machines: Object.fromEntries(others) }) };
 }
 
-const systemsByTool = { apt: 'debian', dnf: 'fedora', apk: 'alpine' } as const;
+const systemsByTool = { apt: 'debian', dnf: 'fedora', apk: 'alpine', other: 'arch' } as const;
 
 function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | undefined, alsoAt: readonly string[]): OsSpec {
   const { tool, pending, dueRestart } = system;

@@ -127,6 +127,7 @@ const machine = object<InventoryJson['machines'][number]>({
   counts: [optional(counts), 'Its pending updates. It is missing unless the data is current.'],
   lastKnownCounts: [optional(counts), 'Its pending updates when it was last read, however long ago.'],
   whyUnknown: [optional(text), 'Why `counts` or `needsRestart` is missing.', { as: 'unknownReason' }],
+  isCommandOnly: [flag, 'True if it answers, and its updates are unknown only because it has `upgrade: command`.'],
   dataAsOfMs: [optional(number), 'When it was last read or last fetched its package lists, whichever is earlier.'],
   needsRestart: [optional(boolean), 'Whether it needs a restart. It is missing if that is unknown.'],
   manualRestartAdvice: [optional(text), 'How to restart it, if no run does.'],

@@ -8,6 +8,11 @@ const no = /^(false|no|off|none|never|disabled?)$/i;
 const hints: readonly (readonly [key: RegExp, value: RegExp, hint: string])[] = [
   [/^(nodes\..+\.)?reboot$/, yes, 'write when-needed to reboot only if an update requires it, or always to reboot after every upgrade'],
   [/^upgrade$|\.upgrade$/, yes, 'write full for all updates, or security for security updates only'],
+  [
+    /^(nodes\..+\.)?upgrade$/,
+    /^command$/i,
+    'upgrade: command belongs in an entry under guests.patch or machines, next to its update command',
+  ],
   [/^(guests\.)?clean_up$/, yes, 'write kernels to remove old kernels, or autoremove to remove all unneeded packages'],
   [/^nodes\..+\.upgrade$/, no, 'to install nothing on this node, write patch: false'],
   [/^nodes\.[^.]+$/, /^(false|no|off|skip|ignore|excluded?)$/i, 'to leave this node out, write { patch: false }'],

@@ -42,7 +42,7 @@ const snapshotSchema = z.union([z.boolean(), z.literal('keep')], { error: 'must 
 export const machineSettingKeys = {
   checks: checksSchema.optional(),
   snapshot: snapshotSchema.optional(),
-  upgrade: z.enum(['full', 'security']).optional(),
+  upgrade: z.enum(['full', 'security', 'command']).optional(),
   reboot: z.enum(rebootModes).optional(),
   update: updateCommandSchema.optional(),
   hold_paths: holdPathsSchema.optional(),
@@ -89,6 +89,10 @@ const linuxMachineSchema = z
   .superRefine((machine, context) => {
     const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
     const isGuest = machine.vmid !== undefined;
+    if (machine.upgrade === 'command' && machine.kind !== 'linux')
+      addIssue('upgrade', `cannot be command with kind: ${machine.kind}, which has its own update procedure`);
+    else if (machine.upgrade === 'command' && machine.update === undefined)
+      addIssue('upgrade', 'is set to command, so the entry needs `update: COMMAND` as well');
     if (!isGuest && machine.host === undefined)
       addMissingKeyIssue(context, 'kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
     else if (isGuest && machine.host !== undefined) addIssue('host', 'cannot be used for a guest: remove it, or write `ssh: USER@ADDRESS`');

@@ -66,6 +66,7 @@ const rowSchema = z.object({
   reading: z
     .object({
       readAtMs: timeMs,
+      isCommandOnly: z.literal(true).exactOptional(),
       listsFetchedAtMs: queryResult(timeMs),
       updates: references,
       unnamedUpdates: count.exactOptional(),

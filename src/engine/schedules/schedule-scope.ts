@@ -14,11 +14,15 @@ export interface ScheduleScope {
 export function listUpgradingSchedules(
   config: Config,
   cluster: Pick<ClusterState, 'nodes' | 'guests'>,
-): readonly (ScheduleScope & { readonly name: string })[] | undefined {
+): readonly (ScheduleScope & { readonly name: string; readonly isSecurityOnly: boolean })[] | undefined {
   if (!hasNamedSchedules(config)) return undefined;
   return listSchedules(config)
     .filter((schedule) => schedule.config.upgrade !== 'none')
-    .map((schedule) => ({ name: schedule.name, ...resolveScheduleScope(schedule, cluster) }));
+    .map((schedule) => ({
+      name: schedule.name,
+      isSecurityOnly: schedule.settings?.upgrade === 'security',
+      ...resolveScheduleScope(schedule, cluster),
+    }));
 }
 
 /** A target that cannot be resolved includes nothing. */

@@ -107,6 +107,8 @@ export interface GuestConfig {
   /** The delay in seconds before the node starts the next guest, from `startup: up=S`. */
   readonly startDelayS?: number;
   readonly isWindows?: true;
+  /** True if the container starts an application instead of an init system, as one made from an OCI image does. */
+  readonly hasOwnEntrypoint?: true;
   /** The VM's raw `agent` setting, such as `1,fstrim_cloned_disks=1`. */
   readonly agent?: string;
   /** True if the VM has `clipboard=vnc`, which prevents live migration on older QEMU versions. */

@@ -82,6 +82,8 @@ export interface Release {
 
 export interface UpdateReading {
   readonly readAtMs: number;
+  /** True with `upgrade: command`. The machine has answered, but its updates are unknown, apart from any in `unnamedUpdates`. */
+  readonly isCommandOnly?: true;
   /** When the machine last fetched its package lists. Old lists hide updates, however recent the reading is. */
   readonly listsFetchedAtMs: QueryResult<number>;
   /** Every available update, including those that are withheld or that the configuration leaves out. */

@@ -64,6 +64,8 @@ export interface AssessedRow {
   readonly lastKnownCounts?: UpdateCounts;
   /** Why `counts` is missing, or why it is unknown whether a restart is needed. */
   readonly whyUnknown?: string;
+  /** True if the machine answers, and its updates are unknown only because it has `upgrade: command`. */
+  readonly isCommandOnly?: true;
   /** When the machine was last inspected or when it last fetched its package lists, whichever is earlier. */
   readonly dataAsOfMs?: number;
   /** Whether the machine needs a restart. The field is missing if that is unknown. */
@@ -137,7 +139,7 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   const { readAtMs, listsFetchedAtMs, restartReasons } = reading;
   const counts = countUpdates(reading);
   const lastKnown = {
-    lastKnownCounts: counts,
+    ...(reading.isCommandOnly === true && counts.pending === 0 ? {} : { lastKnownCounts: counts }),
     ...(reading.kernelPin === undefined ? {} : { kernelPin: advanceKernelPinAge(reading.kernelPin, readAtMs, nowMs) }),
     ...(listsFetchedAtMs.known ? { dataAsOfMs: Math.min(readAtMs, listsFetchedAtMs.value) } : {}),
   };
@@ -145,6 +147,8 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   if (!isRecent(readAtMs, nowMs)) return finish('stale', { ...lastKnown, whyUnknown: 'it has not been inspected in the last two days' });
 
   const observed = { ...lastKnown, ...(restartReasons.known ? { needsRestart: restartReasons.value.length > 0 } : {}) };
+  if (reading.isCommandOnly === true)
+    return finish('unknown', { ...observed, isCommandOnly: true, whyUnknown: 'only its update command updates it (upgrade: command)' });
   const whyStale = explainStalePackageLists(listsFetchedAtMs, nowMs);
   // Old package lists can hide updates, but the security updates that they do show are real.
   if (whyStale !== undefined) return finish(counts.security > 0 ? 'security-updates' : 'stale', { ...observed, whyUnknown: whyStale });
@@ -227,12 +231,22 @@ function getRank(status: UpdateStatus): number {
   return updateStatuses.indexOf(status);
 }
 
+/** Returns true if `upgrade: command` is all that keeps the machine from being up to date. Nobody can act on that. */
+export function isOnlyUntracked({ status, isCommandOnly, needsRestart, row }: AssessedRow): boolean {
+  return isCommandOnly === true && status === 'unknown' && needsRestart !== true && row.skipReason === undefined;
+}
+
+/** A status that is unknown for good must not hide the machines that need attention, but it still rules out an all-clear. */
+function getRowRank(assessed: AssessedRow): number {
+  return isOnlyUntracked(assessed) ? getRank('up-to-date') - 0.5 : getRank(assessed.status);
+}
+
 const kindOrder: readonly InventoryRow['kind'][] = ['node', 'machine', 'guest'];
 
 function compareWorstFirst(a: AssessedRow, b: AssessedRow): number {
   return (
     Number(b.row.enrolled) - Number(a.row.enrolled) ||
-    getRank(a.status) - getRank(b.status) ||
+    getRowRank(a) - getRowRank(b) ||
     (b.lastKnownCounts?.security ?? 0) - (a.lastKnownCounts?.security ?? 0) ||
     kindOrder.indexOf(a.row.kind) - kindOrder.indexOf(b.row.kind) ||
     (a.row.vmid ?? 0) - (b.row.vmid ?? 0) ||

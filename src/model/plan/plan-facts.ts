@@ -147,9 +147,12 @@ function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
   ];
 }
 
-function listUpdateCommandFacts({ updateCommand }: MachineStep): readonly MachineFact[] {
+function listUpdateCommandFacts({ updateCommand, isCommandOnly }: MachineStep): readonly MachineFact[] {
   if (updateCommand === undefined) return [];
-  return [{ data: ['update-command', updateCommand.sha256], what: `runs the update command ${updateCommand.summary}` }];
+  return [
+    { data: ['update-command', updateCommand.sha256], what: `runs the update command ${updateCommand.summary}` },
+    ...(isCommandOnly === true ? [{ data: ['command-only'], what: 'is updated only by that command' }] : []),
+  ];
 }
 
 function createStepsFact(kinds: readonly string[]): MachineFact {
@@ -239,7 +242,16 @@ export function listChangedPlanDetails(before: Plan, after: Plan, acceptsOtherUp
   return listMissingFacts(details, listPlanFacts(before), 'new');
 }
 
-const detailTags: readonly unknown[] = ['kernel', 'canary', 'pin-kernel', 'reject', 'firmware', 'restart-over-ssh', 'exporter-flag'];
+const detailTags: readonly unknown[] = [
+  'kernel',
+  'canary',
+  'pin-kernel',
+  'reject',
+  'firmware',
+  'restart-over-ssh',
+  'exporter-flag',
+  'command-only',
+];
 
 export interface PlanDifference extends Pick<PlanFact, 'about' | 'what' | 'exactly'> {
   readonly change: 'gone' | 'new';

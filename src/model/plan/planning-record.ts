@@ -1,6 +1,7 @@
 /** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
 import type { PackageSet } from '../packages/package-set.ts';
 import type { SkippedMachine } from './plan.ts';
+import type { PackageManager } from './step.ts';
 
 export interface PlanningRecord {
   /** The operating systems that could be patched, by the title of their guest or machine. */
@@ -10,7 +11,7 @@ export interface PlanningRecord {
 }
 
 export interface InspectedSystem {
-  readonly tool: 'apt' | 'dnf' | 'apk';
+  readonly tool: PackageManager;
   readonly pending: PackageSet;
   /** What calls for a restart even before any update. */
   readonly dueRestart: DueRestartFacts;

@@ -173,8 +173,13 @@ export interface MachineStep extends StepBase {
    * The machine's package manager. The steps that run the `update` command or restart a machine without apt carry this value, because the
    * machine's plan may contain no package upgrade step.
    */
-  readonly packageManager?: 'apt' | 'dnf' | 'apk';
+  readonly packageManager?: PackageManager;
+  /** True with `upgrade: command`. The steps that run the `update` command or restart the machine carry this value. */
+  readonly isCommandOnly?: true;
 }
+
+/** `other` is a package manager that proxroll cannot use, or none. */
+export type PackageManager = 'apt' | 'dnf' | 'apk' | 'other';
 
 /** Identifies an `update` command. The command itself is read from the configuration, because it may contain a secret. */
 export interface PlannedUpdateCommand {

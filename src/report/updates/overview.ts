@@ -79,6 +79,7 @@ function formatSummary(
 ): readonly string[] {
   const { updates, enrolled, notEnrolled, unknown, outOfSupport, needRestart, skipped } = totals;
   const countMachines = (count: number, what: string) => (count === 0 ? [] : [`${pluralize(count, 'machine')} ${what}`]);
+  const commandOnly = assessed.filter(({ isCommandOnly }) => isCommandOnly).length;
   const worsened = rows.flatMap(({ name, worsening }) =>
     worsening === undefined ? [] : `${name} ${worsening.holdsKernel ? 'got' : 'may have got'} worse on kernel ${worsening.kernel}`,
   );
@@ -86,7 +87,8 @@ function formatSummary(
     ...worsened,
     ...countMachines(outOfSupport, 'out of support'),
     ...(updates.pending === 0 ? [] : [`${unknown === 0 ? '' : 'at least '}${formatUpdateCounts(updates)}`]),
-    ...countMachines(unknown, 'without current data'),
+    ...countMachines(unknown - commandOnly, 'without current data'),
+    ...countMachines(commandOnly, 'with unknown updates (upgrade: command)'),
     ...countMachines(rows.filter(({ reading }) => reading?.rejectedVersions !== undefined).length, 'still on a rejected version'),
     ...countMachines(needRestart, 'waiting for a restart'),
     ...assessed.flatMap(({ row, kernelPin }) =>

@@ -8,8 +8,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { Host } from '../../ports/shell.ts';
 import { selectGuestsToPatch } from '../guests/select-guests.ts';
-import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
-import { getEffectiveMachineConfig, getMachineConnectionTarget, getMachineId } from '../os-patching/machine.ts';
+import { getEffectiveMachineConfig, getMachineConnectionTarget, getMachineId, type MachinePatchSelection } from '../os-patching/machine.ts';
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../config/node-settings.ts';
 

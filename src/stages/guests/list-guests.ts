@@ -9,7 +9,7 @@ import { isGuestEnrolled } from '../../gates/health-baseline.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
+import { summarizePendingUpdates } from '../os-patching/inspection.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
 import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine.ts';
 import { findSelectionProblem, getNotRunningSkipReason } from './select-guests.ts';

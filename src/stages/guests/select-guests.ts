@@ -12,9 +12,8 @@ import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
 import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
-import { guestToMachine } from '../os-patching/machine.ts';
+import { guestToMachine, type MachinePatchSelection } from '../os-patching/machine.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 

@@ -5,8 +5,7 @@ import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getGuestSkipReason } from '../guests/select-guests.ts';
 import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
-import type { MachinePatchSelection } from '../os-patching/create-stage.ts';
-import { guestToMachine, applianceProductsByMachineKind, type MachineToPatch } from '../os-patching/machine.ts';
+import { guestToMachine, applianceProductsByMachineKind, type MachineToPatch, type MachinePatchSelection } from '../os-patching/machine.ts';
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,

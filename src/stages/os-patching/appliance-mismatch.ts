@@ -1,7 +1,9 @@
 /** Says what to do about a machine that runs another product than its configuration says, such as Proxmox VE instead of plain Debian. */
+import type { OsRelease } from '../../clients/linux/os-facts.ts';
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
+import { isUpdatableAppliance, suggestCommandOnly } from './command-only.ts';
 import { applianceProductsByMachineKind, type MachineToPatch } from './machine.ts';
 
 /** How the products that proxroll cannot patch from here get their updates. */
@@ -12,17 +14,22 @@ const updateProcedures: Readonly<Record<string, string>> = {
 
 /** Returns `undefined` if the detected product is the configured one. */
 export function findApplianceMismatch(
-  { name: machineName, product, guest }: MachineToPatch,
+  machine: MachineToPatch,
+  system: OsRelease,
   detected: string | undefined,
   config: Config,
 ): SkipReason | undefined {
+  const { name: machineName, product, guest } = machine;
   if (product?.name === detected) return undefined;
   if (product !== undefined)
     return {
       why: `the machine was detected as ${detected ?? 'a plain Linux system'}, but the configuration says it is ${product.name}`,
       remedy: 'correct the kind setting for this machine in the machines section of the configuration',
     };
-  const why = `it runs ${detected ?? ''}, which needs its own update procedure`;
+  const isCommandOnly = machine.settings.upgrade === 'command';
+  const why = `it runs ${detected ?? ''}, which ${isCommandOnly ? 'upgrade: command does not support' : 'needs its own update procedure'}`;
+  if (isUpdatableAppliance(system))
+    return isCommandOnly ? undefined : suggestCommandOnly(`it runs ${system.name}`, machine, system, config);
   const [kind] = Object.entries(applianceProductsByMachineKind).find(([, { name }]) => name === detected) ?? [];
   if (kind !== undefined) return { why, remedy: `list it under machines with kind: ${kind}` };
   const entry = guest === undefined ? machineName : findMachineConfigByVmid(config, guest.vmid)?.[0];

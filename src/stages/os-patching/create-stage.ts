@@ -19,8 +19,10 @@ import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import { admitPackagesAfterPause } from './changed-packages.ts';
-import { inspectMachine, type MachineInspection } from './inspect-machine.ts';
-import { getMachineConnectionTarget, getMachineId, type MachineToPatch } from './machine.ts';
+import { skipCommandOnlyMachines } from './command-only.ts';
+import { inspectMachine } from './inspect-machine.ts';
+import type { MachineInspection, PatchableMachineInspection } from './inspection.ts';
+import { getMachineConnectionTarget, getMachineId, type MachinePatchSelection, type MachineToPatch } from './machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependents.ts';
 import { skipGuestsOnFullPools } from './pool-check.ts';
 import { findDependencyObstacle } from './dependency-obstacles.ts';
@@ -53,8 +55,6 @@ interface InspectedMachine {
   readonly inspection: MachineInspection;
 }
 
-export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'patchable' }>;
-
 /**
  * Inspects each machine's operating system and pending updates.
  *
@@ -75,7 +75,8 @@ function inspectMachines(
 async function inspectMachineForPlan(machine: MachineToPatch, cluster: ClusterState, runtime: Runtime): Promise<InspectedMachine> {
   const { ports, config } = runtime;
   const inspection = await inspectMachineOrSkip(machine, cluster, runtime);
-  if (inspection.kind === 'skipped' || inspection.tool !== 'apt' || config.upgrade === 'none') return { machine, inspection };
+  if (inspection.kind === 'skipped' || inspection.tool !== 'apt' || inspection.commandOnly !== undefined || config.upgrade === 'none')
+    return { machine, inspection };
   const { pending, kernels } = inspection;
   // A restart that is due anyway activates every fix.
   if (listMachineRestartReasons(pending, listReasonsToRestart(inspection, config), machine.guest?.kind, kernels).length > 0)
@@ -90,7 +91,7 @@ async function inspectMachineForPlan(machine: MachineToPatch, cluster: ClusterSt
 
 /** Returns why the machine is already due for a restart, without the security fixes that `restart_for_fixes` lets wait. */
 function listReasonsToRestart({ restart, observed }: PatchableMachineInspection, config: Runtime['config']): readonly string[] {
-  return observed.awaitsNextRestart === true && !restartsGuestsForFixes(config) ? [] : valueOrDefault(restart, []);
+  return observed?.awaitsNextRestart === true && !restartsGuestsForFixes(config) ? [] : valueOrDefault(restart, []);
 }
 
 /** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
@@ -102,12 +103,6 @@ export async function inspectMachineOrSkip(
 ): Promise<MachineInspection> {
   const inspection = await runOrReturnSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, runtime, stop));
   return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
-}
-
-/** The configured machines, divided into those to inspect and those that are skipped without being contacted. */
-export interface MachinePatchSelection {
-  readonly machines: readonly MachineToPatch[];
-  readonly skippedMachines: readonly SkippedMachine[];
 }
 
 /**
@@ -126,7 +121,8 @@ export function createOsPatchingStage(
     config: Config,
   ) => StageSpecifics,
 ): MachinePatchStage {
-  const select = (config: Config, cluster: ClusterState) => skipGuestsWithoutBackup(selectAll(config, cluster), config, cluster);
+  const select = (config: Config, cluster: ClusterState) =>
+    skipGuestsWithoutBackup(skipCommandOnlyMachines(selectAll(config, cluster), config), config, cluster);
   const selectForRun = ({ config, targets }: Runtime, cluster: ClusterState) => selectTargets(select(config, cluster), name, targets);
   return {
     name,
@@ -134,7 +130,7 @@ export function createOsPatchingStage(
     refresh: async (runtime, cluster, stop) => {
       if (runtime.config.upgrade === 'none') return [];
       return (await inspectMachines(selectForRun(runtime, cluster).machines, cluster, runtime, stop)).flatMap(({ machine, inspection }) => {
-        if (inspection.kind === 'skipped') return [];
+        if (inspection.kind === 'skipped' || inspection.tool === 'other' || inspection.commandOnly !== undefined) return [];
         const stepWord = inspection.tool === 'apt' ? 'refresh' : (`${inspection.tool}-refresh` as const);
         const refresh = nonAptDistributions.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
         const step = {
@@ -266,7 +262,7 @@ async function planStage(
     if (plan === undefined)
       return addSkippedRestart(
         getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade'), runtime.config.runSchedule),
-        describeSkippedRestart(machine, inspection.restart, inspection.observed.awaitsNextRestart),
+        describeSkippedRestart(machine, inspection.restart, inspection.observed?.awaitsNextRestart),
       );
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(

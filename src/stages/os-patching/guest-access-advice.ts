@@ -19,8 +19,6 @@ export function suggestGuestAccessFix(
   return 'make sure that commands can be run in the guest';
 }
 
-export const noSystemdFix = 'if this is an application container, recreate it from a newer image; otherwise patch it manually';
-
 export const useSshFix = 'add an SSH login for this guest to the configuration: ssh: USER@ADDRESS';
 
 /**

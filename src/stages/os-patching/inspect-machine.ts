@@ -42,33 +42,33 @@ import type { Config } from '../../config/schema.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
-import { findActiveHold, formatHoldSummary } from '../../model/cluster/hold.ts';
-import {
-  selectSecurityUpdates,
-  countSecurityUpdates,
-  type PackageSet,
-  findUnexpectedPackageRemovals,
-} from '../../model/packages/package-set.ts';
-import type { MachinePatchStatus } from '../../model/metrics.ts';
+import { selectSecurityUpdates, type PackageSet, findUnexpectedPackageRemovals } from '../../model/packages/package-set.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../model/cluster/node.ts';
-import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
 import { isRestartOnlyForFixes, listRestartReasons } from '../../model/restart-need.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../../engine/cves/unused-fixes.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
-import type { DueRestartFacts } from '../../model/plan/planning-record.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { getEffectiveMachineConfig, getMachineConnectionTarget, type MachineToPatch } from './machine.ts';
 import { findApplianceMismatch } from './appliance-mismatch.ts';
-import type { MachineNetworkIdentity } from './dependents.ts';
+import { suggestCommandOnly } from './command-only.ts';
+import { inspectCommandOnlyMachine } from './inspect-command-only.ts';
+import {
+  describeNetworkIdentity,
+  findHoldSkipReason,
+  stripHostPrefix,
+  summarizePendingUpdates,
+  type MachineInspection,
+  type ObservedUpdates,
+} from './inspection.ts';
 import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
 import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
-import { isDnsServer } from './verification/service-probes.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
-import { unpatchableLinuxDistributions, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
-import { suggestGuestAccessFix, noSystemdFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
+import { countPendingUpdates, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
+import { suggestGuestAccessFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
 import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
 import { createWaitContext, waitUntil, type PollResult } from '../../engine/steps/wait.ts';
@@ -82,61 +82,6 @@ import { listSeriesPins } from '../../gates/kernel-series.ts';
 import { addKernelSeriesChange } from '../../model/cluster/kernel-waits.ts';
 import { readKernelSeriesChange } from './kernel-series.ts';
 import { limitToApprovedVersions } from '../../clients/apt/approved-updates.ts';
-
-export type MachineInspection =
-  /** The machine can be patched. The `restart` field lists the reasons why the machine already needs a restart. */
-  | {
-      readonly kind: 'patchable';
-      readonly system: OsRelease;
-      readonly tool: 'apt' | NonAptDistribution['tool'];
-      readonly pending: PackageSet;
-      readonly restart: QueryResult<readonly string[]>;
-      readonly dueRestart: DueRestartFacts;
-      /** The installed packages that contain a kernel. */
-      readonly kernels: readonly string[];
-      /** The installed packages whose script may request a reboot. */
-      readonly rebootRequesters: readonly string[];
-      /** The pending packages whose changelog could not be fetched. Only planning fetches changelogs. */
-      readonly unreadChangelogs?: readonly string[];
-      readonly identity: MachineNetworkIdentity;
-      /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
-      readonly ports: readonly string[];
-      /** The URLs of the proxies that apt may use. */
-      readonly proxies: readonly string[];
-      readonly lacksAgent: boolean;
-      /** True if unattended-upgrades also installs packages on this machine. */
-      readonly isUnattended: boolean;
-      readonly observed: ObservedUpdates;
-    }
-  /** The machine is skipped. `system` is set if the machine was reachable, and `due` is set if its pending updates could be counted. */
-  | {
-      readonly kind: 'skipped';
-      readonly system?: OsRelease;
-      readonly reason: SkipReason;
-      readonly due?: PendingUpdateSummary;
-      readonly observed?: ObservedUpdates;
-    };
-
-/** All pending updates and restart reasons of a machine, even if the configuration excludes them or the machine cannot be patched now. */
-export interface ObservedUpdates {
-  readonly available: PackageSet;
-  readonly restart: QueryResult<readonly string[]>;
-  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
-  readonly awaitsNextRestart?: true;
-}
-
-export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
-
-export function summarizePendingUpdates({
-  pending,
-  restart,
-}: Pick<Extract<MachineInspection, { kind: 'patchable' }>, 'pending' | 'restart'>): PendingUpdateSummary {
-  return {
-    packages: pending.changes.length,
-    security: countSecurityUpdates(pending),
-    ...(restart.known ? { restartDue: restart.value.length > 0 } : {}),
-  };
-}
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -197,11 +142,6 @@ function skipMachine(why: string, remedy?: string, system?: OsRelease): MachineI
   return { kind: 'skipped', reason: { why, ...omitUndefined({ remedy }) }, ...omitUndefined({ system }) };
 }
 
-/** Removes the leading `NAME: ` from an error message, because reports already print the machine's name. */
-function stripHostPrefix(why: string, { name }: Host): string {
-  return why.startsWith(`${name}: `) ? why.slice(name.length + 2) : why;
-}
-
 /** @throws ShellError if the machine cannot be reached. */
 async function inspectReachableMachine(
   machine: MachineToPatch,
@@ -209,14 +149,21 @@ async function inspectReachableMachine(
   rejections: readonly Rejection[],
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<MachineInspection> {
+  if (machine.settings.upgrade === 'command')
+    return inspectCommandOnlyMachine(machine, { shell: ports.shell, host }, config, ports.clock.now());
   const results = await queryMachine(host, rejections, { ports, config });
   if (!results.system.known) return skipMachine(`cannot identify the operating system: ${stripHostPrefix(results.system.why, host)}`);
   const system = results.system.value;
   const { guest } = machine;
-  const mismatch = findApplianceMismatch(machine, detectVendorApplianceName(system, valueOrDefault(results.marks, [])), config);
+  const mismatch = findApplianceMismatch(machine, system, detectVendorApplianceName(system, valueOrDefault(results.marks, [])), config);
   if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
   const nonApt = nonAptDistributions.find((candidate) => system.family.includes(candidate.family));
-  if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
+  if (nonApt === undefined && !system.family.includes('debian'))
+    return inspectUnsupportedSystem(
+      system,
+      { shell: ports.shell, host },
+      suggestCommandOnly(`it runs ${system.name}`, machine, system, config),
+    );
   if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
     return skipMachine(
       `the setting upgrade: security is not supported, because ${nonApt.tool} does not identify security updates`,
@@ -225,7 +172,7 @@ async function inspectReachableMachine(
     );
   const { listeners, addresses, settings, runsSystemd, rebootRequesters, marks: _, ...required } = results;
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
-    return skipMachine('the machine does not run systemd, which proxroll requires for upgrades', noSystemdFix, system);
+    return { kind: 'skipped', system, reason: suggestCommandOnly('the machine does not run systemd', machine, system, config) };
   const facts = combineQueryResults(
     nonApt === undefined ? required : { ...required, ...(await queryNonAptPackages(nonApt, host, rejections, { ports, config })) },
   );
@@ -257,11 +204,8 @@ async function inspectReachableMachine(
   const observed: ObservedUpdates = { available, restart, ...(awaitsNextRestart ? { awaitsNextRestart } : {}) };
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
-  if (reason !== undefined) return { kind: 'skipped', system, reason, due: summarizePendingUpdates({ pending, restart }), observed };
-  const listening = valueOrDefault(listeners, []).map((listener) => listener.place);
-  const address = host.ssh?.address;
-  const knownAddresses = [...new Set([...(address === undefined ? [] : [address]), ...valueOrDefault(addresses, [])])];
-  const identity = { name: machine.name, addresses: knownAddresses, isDnsServer: isDnsServer({ ports: listening }) };
+  if (reason !== undefined)
+    return { kind: 'skipped', system, reason, ...omitUndefined({ due: summarizePendingUpdates({ pending, restart }) }), observed };
   return {
     kind: 'patchable',
     system,
@@ -273,8 +217,7 @@ async function inspectReachableMachine(
     kernels,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.
     rebootRequesters: valueOrDefault(rebootRequesters, []),
-    identity,
-    ports: listening,
+    ...describeNetworkIdentity(machine.name, host, addresses, listeners),
     proxies: settings.known ? await readAptProxies({ shell: ports.shell, host }, settings.value) : [],
     isUnattended:
       settings.known && settings.value.unattended && valueOrDefault(await isUnattendedUpgradesActive({ shell: ports.shell, host }), false),
@@ -308,15 +251,8 @@ function findSkipReason(
   { pending, offered, audit, hold, kernels, fileSystems, nowMs }: SkipFacts,
   { allow_removals, limits }: Config,
 ): SkipReason | undefined {
-  const held = findActiveHold(hold, nowMs);
-  if (held !== 'none') {
-    const words = formatHoldSummary(held.text);
-    return {
-      why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
-      remedy: 'remove that file to let proxroll patch the machine again',
-      isExpected: true,
-    };
-  }
+  const held = findHoldSkipReason(hold, nowMs);
+  if (held !== undefined) return held;
   if (audit !== '')
     return {
       why: `some packages are only partly installed: ${formatDpkgAudit(audit)}`,
@@ -342,21 +278,10 @@ function describeRunningInstall(audit: string): string {
   return `another process is installing packages${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
 }
 
-async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
-  const unsupported: SkipReason = {
-    why: `it runs ${system.name}, which proxroll cannot patch`,
-    remedy: 'patch the machine with its own update tools',
-    isExpected: true,
-  };
-  const counted = unpatchableLinuxDistributions.find(({ family }) => system.family.includes(family));
-  if (counted === undefined) return { kind: 'skipped', system, reason: unsupported };
-  const { waiting } = await runQueries(hostShell, { waiting: counted.query });
-  const reason: SkipReason = {
-    why: `it runs ${system.name}, for which proxroll can count updates but not install them`,
-    remedy: `on the machine: ${counted.upgrade}`,
-    isExpected: true,
-  };
-  return { kind: 'skipped', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
+async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell, advice: SkipReason): Promise<MachineInspection> {
+  const packages = await countPendingUpdates(system, hostShell);
+  const reason: SkipReason = { ...advice, isExpected: true };
+  return { kind: 'skipped', system, reason, ...(packages === undefined ? {} : { due: { packages } }) };
 }
 
 async function isBooting({ message }: ShellError, { through }: Host, { shell }: Pick<Runtime['ports'], 'shell'>): Promise<boolean> {

@@ -11,6 +11,7 @@ import type { MachineSettings } from '../../config/guest-patching.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { Host } from '../../ports/shell.ts';
 import { getGuestCommandTarget } from '../../engine/machines/guest-host.ts';
 
@@ -22,6 +23,12 @@ export interface MachineToPatch {
   readonly settings: MachineSettings;
   readonly guest?: GuestFacts;
   readonly product?: ApplianceProduct;
+}
+
+/** The configured machines, divided into those to inspect and those that are skipped without being contacted. */
+export interface MachinePatchSelection {
+  readonly machines: readonly MachineToPatch[];
+  readonly skippedMachines: readonly SkippedMachine[];
 }
 
 /** An appliance is a system that its vendor updates as a whole. */

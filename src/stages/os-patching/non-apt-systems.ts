@@ -15,7 +15,7 @@ import {
 } from './clients/package-managers.ts';
 import { runCommandOrThrow, type HostShell } from '../../clients/core/command.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
-import { packageDiskSpaceQuery } from '../../clients/linux/os-facts.ts';
+import { packageDiskSpaceQuery, type OsRelease } from '../../clients/linux/os-facts.ts';
 import { runningKernelQuery } from '../../clients/linux/kernel.ts';
 import type { PackagesInUseFacts } from '../../model/cves/fix-state.ts';
 import { readRpmPackagesInUse } from './rpm-packages-in-use.ts';
@@ -23,7 +23,8 @@ import { posixDiskSpaceQuery } from './clients/openrc.ts';
 import { runQueries, runQuery, type Query } from '../../clients/core/query.ts';
 import type { FileSystemFacts } from '../../model/cluster/node.ts';
 import type { PackageSet, WithheldVersion } from '../../model/packages/package-set.ts';
-import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
+import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { PackageManager } from '../../model/plan/step.ts';
 import type { Argv } from '../../ports/shell.ts';
 import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
 import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
@@ -179,12 +180,17 @@ export async function readPendingNonAptPackages(
   return system.withhold(hostShell, pending.value, pins.value);
 }
 
-/** On these systems proxroll only counts the pending updates. The administrator installs them. */
-export const unpatchableLinuxDistributions: readonly {
-  readonly family: string;
-  readonly upgrade: string;
-  readonly query: Query<number>;
-}[] = [
-  { family: 'arch', upgrade: 'pacman -Syu', query: pacmanUpdateCountQuery },
-  { family: 'suse', upgrade: 'zypper update', query: zypperUpdateCountQuery },
+export function findPackageManager({ family }: OsRelease): PackageManager {
+  return nonAptDistributions.find((system) => family.includes(system.family))?.tool ?? (family.includes('debian') ? 'apt' : 'other');
+}
+
+const countQueries: readonly { readonly family: string; readonly query: Query<number> }[] = [
+  { family: 'arch', query: pacmanUpdateCountQuery },
+  { family: 'suse', query: zypperUpdateCountQuery },
 ];
+
+/** Counts the updates of a system on which proxroll cannot install them. Returns `undefined` if they cannot be counted. */
+export async function countPendingUpdates(system: OsRelease, hostShell: HostShell): Promise<number | undefined> {
+  const query = countQueries.find(({ family }) => system.family.includes(family))?.query;
+  return query && valueOrDefault((await runQueries(hostShell, { count: query })).count, undefined);
+}

@@ -10,6 +10,7 @@ import { identifyPlannedMachine } from '../../engine/machines/planned-settings.t
 import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
 import { isSecuritySelection } from '../../model/packages/package-set.ts';
+import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 
@@ -47,6 +48,7 @@ export function explainOutdatedPlan(
   const { snapshot, upgrade = config.upgrade } = getMachineSettings(config, machine);
   if (snapshot !== false && !steps.some((step) => isStepOfKind(step, 'snapshot')))
     return 'it was planned without the snapshot that the configuration now asks for';
+  if (upgrade === 'command' && !isCommandOnlyPlan({ steps })) return 'it was planned before it got upgrade: command';
   const installsEverything = upgrades.some(({ set }) => set !== undefined && !isSecuritySelection(set));
   return upgrade === 'security' && installsEverything ? 'it was planned with all updates, but upgrade is now set to security' : undefined;
 }

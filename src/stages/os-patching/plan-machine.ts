@@ -13,7 +13,7 @@ import { rebootAlwaysReason, formatManualRestartAdvice } from '../../model/resta
 import { pluralize } from '../../model/text/format.ts';
 import { getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
-import type { StorageDependentGuest, MachineStep } from '../../model/plan/step.ts';
+import type { StorageDependentGuest, MachineStep, PackageManager } from '../../model/plan/step.ts';
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
@@ -22,6 +22,7 @@ import { planUpdateCommand } from '../../model/plan/update-command.ts';
 import { listPackageNotes } from '../../model/packages/rejection-text.ts';
 import { describePackageCount } from '../../model/plan/package-changes.ts';
 import { describeRestartCauses } from '../../model/plan/possible-restarts.ts';
+import { lacksChecksForRollback, listCommandOnlyNotes } from './command-only.ts';
 import { listRestartCauses, type RestartCauseFacts } from './restart-causes.ts';
 
 /**
@@ -111,7 +112,7 @@ type StepWord =
   | 'drop-snapshot';
 
 export interface MachinePlanInput extends RestartCauseFacts {
-  readonly tool: 'apt' | 'dnf' | 'apk';
+  readonly tool: PackageManager;
   /** The reasons why the machine already needs a restart before the upgrade. */
   readonly restart: readonly string[];
   /** The installed packages that contain a kernel. */
@@ -186,7 +187,9 @@ export function planMachinePatching(
   if (!changesSoftware && reasons.length === 0) return undefined;
   const getsAgent = lacksAgent && reasons.length > 0;
   const removesUnattended = isUnattended && unattended === 'remove';
-  const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
+  const commandOnly = settings.upgrade === 'command' ? { isCommandOnly: true as const } : undefined;
+  const cleansUp =
+    tool === 'apt' && commandOnly === undefined && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const mayRestart = findRestartBlocker(machine) === undefined;
   const causes = due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
   const restartCauses = causes.filter(({ kind }) => restartsForFixes || (kind !== 'security-fix' && kind !== 'unread-changelog'));
@@ -197,6 +200,7 @@ export function planMachinePatching(
   const notes = [
     ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
     ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
+    ...(updateCommand === undefined ? [] : listCommandOnlyNotes(machine)),
     ...(isRequested && isHaManagedContainer(machine) ? ['reboot: always has no effect, because HA manages this container'] : []),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
@@ -217,8 +221,8 @@ export function planMachinePatching(
     return { ...extraStep({ shortKind: word, why, handler: steps[word] }), ...more };
   };
   const restartStep = (why: string) =>
-    step('restart', why, { ...(isVoting ? { isVoting } : {}), ...(tool === 'apt' ? {} : { packageManager: tool }) });
-  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && changesSoftware;
+    step('restart', why, { ...(isVoting ? { isVoting } : {}), ...(tool === 'apt' ? {} : { packageManager: tool }), ...commandOnly });
+  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && changesSoftware && !lacksChecksForRollback(settings);
   const changes = [
     ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
     ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
@@ -244,7 +248,7 @@ export function planMachinePatching(
         : []),
       ...before.map(extraStep),
       ...(snapshot && changesSoftware ? [step('snapshot', 'taking a snapshot in case the upgrade breaks something')] : []),
-      ...(isEmptyPackageSet(pending)
+      ...(tool === 'other' || isEmptyPackageSet(pending)
         ? []
         : [
             step(tool === 'apt' ? 'upgrade' : `${tool}-upgrade`, `${pluralize(pending.changes.length, 'package')} pending`, {
@@ -252,7 +256,9 @@ export function planMachinePatching(
             }),
           ]),
       ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(extraStep)),
-      ...(updateCommand === undefined ? [] : [step('update-app', updateCommand.summary, { updateCommand, packageManager: tool })]),
+      ...(updateCommand === undefined
+        ? []
+        : [step('update-app', updateCommand.summary, { updateCommand, packageManager: tool, ...commandOnly })]),
       ...(getsAgent
         ? [step('agent', 'installing the guest agent'), step('agent-device', "enabling the guest agent in the VM's options")]
         : []),

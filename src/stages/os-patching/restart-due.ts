@@ -22,6 +22,8 @@ import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from './steps/define-step.ts';
+import { readRebootRequests } from './clients/any-linux.ts';
+import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
 
@@ -35,6 +37,13 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   const hostShell = getHostShell(context, step.node);
   const { steps, plan } = context.state();
   const machinePlan = plan?.machines?.find(({ node }) => node === step.node);
+  if (machinePlan !== undefined && isCommandOnlyPlan(machinePlan)) {
+    const requests = unwrapQueryResultOrThrow(await readRebootRequests(hostShell));
+    return {
+      reasons: listDueRestartReasons({ rebootRequiredBy: requests, changed: [], kernels: [] }, step.guest?.kind),
+      isDeferred: false,
+    };
+  }
   const packageManager = machinePlan?.steps.find((planned) => planned.packageManager !== undefined)?.packageManager;
   const nonApt = nonAptDistributions.find(({ tool }) => tool === packageManager || steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
   const { rebootRequiredBy, changed, kernels } =

@@ -55,7 +55,12 @@ function redactReading(reading: UpdateReading): UpdateReading {
     readAtMs,
     listsFetchedAtMs: listsFetchedAtMs.known ? listsFetchedAtMs : unknownValue(hiddenReason),
     updates: updates.map((update) => ({ name: '', to: '', class: update.class, firstSeenAtMs: update.firstSeenAtMs })),
-    ...omitUndefined({ unnamedUpdates, kernelPin, rejectedVersions: reading.rejectedVersions?.map(() => '') }),
+    ...omitUndefined({
+      isCommandOnly: reading.isCommandOnly,
+      unnamedUpdates,
+      kernelPin,
+      rejectedVersions: reading.rejectedVersions?.map(() => ''),
+    }),
     ...(reading.manualRestartAdvice === undefined ? {} : { manualRestartAdvice: hiddenReason }),
     keptBack: keptBack.map(() => ''),
     heldPackages: heldPackages.map(() => ''),

@@ -2,6 +2,7 @@
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
+  isOnlyUntracked,
   updateStatusLabels,
   type AssessedRow,
   type InventoryAssessment,
@@ -64,13 +65,17 @@ export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: num
   }
   const { status, refreshedAtMs, guestListError } = inventory.value;
   const heading = renderHeading({
-    tone: tonesByStatus[status],
+    tone: isIncompleteByDesign(inventory.value) ? 'neutral' : tonesByStatus[status],
     status: formatWorstStatus(inventory.value),
     context: `Checked ${formatAge(refreshedAtMs, nowMs)}`,
     title: `${prefix}${formatHeadline(inventory.value)}`,
     buttons,
   });
   return markup`${heading}${guestListError === undefined ? emptyHtml : renderNote('warn', 'The guests could not be listed, so some may be missing', guestListError)}`;
+}
+
+function isIncompleteByDesign({ rows: [worst], guestListError }: AssessedInventory): boolean {
+  return worst !== undefined && isOnlyUntracked(worst) && guestListError === undefined;
 }
 
 /** Says how many machines have the worst status, so that the status of one container does not read as that of the cluster. */
@@ -85,7 +90,9 @@ function formatHeadline({ status, rows, totals: { enrolled, notEnrolled }, isRes
   if (enrolled === 0) return `No machine${scope} is enrolled for patching`;
   if (status === 'up-to-date')
     return enrolled === 1 ? `The only ${noun}${scope} is up to date` : `All ${enrolled} ${noun}s${scope} are up to date`;
-  const affected = rows.filter((assessed) => assessed.row.enrolled && assessed.status !== 'up-to-date').length;
+  const affected = rows.filter(
+    (assessed) => assessed.row.enrolled && assessed.status !== 'up-to-date' && !isOnlyUntracked(assessed),
+  ).length;
   if (affected === 0) return 'The update status is incomplete';
   return `${affected} of ${pluralize(enrolled, noun)}${scope} ${affected === 1 ? 'needs' : 'need'} attention`;
 }
@@ -125,7 +132,7 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
       label: 'No current data',
       value: String(totals.unknown),
       detail: totals.unknown === 0 ? '' : 'the totals may miss updates on these machines',
-      tone: totals.unknown > 0 ? 'warn' : undefined,
+      tone: totals.unknown > rows.filter(({ isCommandOnly }) => isCommandOnly).length ? 'warn' : undefined,
       href: buildTableUrl({ show: 'unknown' }),
     },
     {

@@ -21,13 +21,13 @@ export function renderMachineDetails(
   areRunsSuspended = false,
   actions = emptyHtml,
 ): SafeHtml {
-  const { row, status, whyUnknown } = assessed;
+  const { row, status, whyUnknown, isCommandOnly } = assessed;
   const facts = listFacts(assessed, isRestricted, nowMs, areRunsSuspended).map(
     ([name, text]) => markup`<dt>${name}</dt><dd>${capitalizeSentence(text)}</dd>`,
   );
   return markup`<article>
     ${renderHeading({ tone: tonesByStatus[status], status: updateStatusLabels[status], context: describeMachineKind(row), title: row.name || row.title })}
-    ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled ? 'warn' : 'neutral', 'No current data', whyUnknown)}
+    ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled && isCommandOnly !== true ? 'warn' : 'neutral', 'No current data', whyUnknown)}
     ${renderWorsening(row, isRestricted)}
     <dl class="facts card">${facts}</dl>${actions}
     ${

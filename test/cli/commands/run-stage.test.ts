@@ -109,5 +109,5 @@ test('counts the pending updates of report-only systems and explains how to upgr
   assert.match(out, /ct 115 \(rolling\) +pve1 +Arch Linux +2 or more /);
   assert.match(out, /ct 116 \(leap\) +pve2 +openSUSE Leap 15\.6 +2 or more /);
   assert.match(out, /ct 117 \(current\) +pve2 +openSUSE Leap 15\.6 +unknown /);
-  assert.match(out, /ct 115 \(rolling\): it runs Arch Linux[^]*pacman -Syu/);
+  assert.match(out, /ct 115 \(rolling\): it runs Arch Linux[^]*upgrade:\s+command,\s+update:\s+'recipe:arch'/);
 });

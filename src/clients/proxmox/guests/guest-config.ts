@@ -183,6 +183,7 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
       startDelayS: parseInteger(getPropertyStringValue(startup, 'up')),
     }),
     ...(/^w(in|xp|2k|vista)/.test(values.get('ostype') ?? '') ? { isWindows: true as const } : {}),
+    ...((values.get('entrypoint') ?? '/sbin/init') === '/sbin/init' ? {} : { hasOwnEntrypoint: true as const }),
     ...(getPropertyStringValue(values.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
     ...(needs.length === 0 ? {} : { needs }),
     ...(allowedDevices.length === 0 ? {} : { allowedDevices }),

@@ -14,7 +14,9 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { getRunSnapshotName, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
-import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { getConfiguredServiceChecks } from '../verification/service-probes.ts';
+import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
+import { getListRecordedBeforePatching, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 
 /**
@@ -39,14 +41,24 @@ export function decideGuestRollback(
   return decideRollback({
     ...cause,
     setting: getPlannedSettings(step, context).snapshot,
+    lacksChecks: lacksRequiredChecks(step, context),
     isHaManaged: isGuestUnderHa(step, context),
     isSnapshotOfThisRun: getRollbackSnapshotName(step, context) === getRunSnapshotName(context.state().run),
     snapshotAge: getSnapshotAge(step, context),
   });
 }
 
+/** With `upgrade: command`, a rollback needs a check that has passed before the command. */
+function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
+  const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
+  if (machinePlan === undefined || !isCommandOnlyPlan(machinePlan)) return false;
+  const passed = getListRecordedBeforePatching(step, 'answers', context) ?? [];
+  return !getConfiguredServiceChecks(step, context).some(({ text }) => passed.includes(text));
+}
+
 const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
   'not-enabled': 'snapshot: true is not set for this guest',
+  'no-checks': 'with upgrade: command, a rollback needs checks that passed before the update',
   'ha-managed': 'the guest is managed by HA',
   'foreign-snapshot': 'the snapshot is from an earlier run, so a rollback would discard everything written since then',
   'other-cause': 'the upgrade did not cause the failure',

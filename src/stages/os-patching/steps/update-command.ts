@@ -1,7 +1,8 @@
 /** This step runs the administrator's `update` command once, after the package upgrade and before the restart and the verification. */
 import { readPackageState, readPinnedSimulation } from '../../../clients/apt/package-state.ts';
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
-import { runQuery } from '../../../clients/core/query.ts';
+import { runQueries, runQuery } from '../../../clients/core/query.ts';
+import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { failedUpdateDetail, listRemainingWorkNotes } from '../../../engine/machines/remaining-work.ts';
@@ -17,6 +18,7 @@ import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { readWithheldVersions } from '../../debian/pending-packages.ts';
 import {
   describeRejectedInstalls,
@@ -26,6 +28,8 @@ import {
 } from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { startUpdateJobCommand, updateJobsFolder, updateJobStateQuery, type EndedUpdateJob } from '../clients/update-job.ts';
+import { osReleaseOrDefaultQuery } from '../clients/any-linux.ts';
+import { isHomeAssistantOs } from '../command-only.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { decideGuestRollback } from '../rollback/rollback-facts.ts';
 import { defineMachineStep } from './define-step.ts';
@@ -45,17 +49,17 @@ export const runUpdateCommandHandler = defineMachineStep(
     runsDetached: true,
   },
   {
-    remember: (step, context) => prepareInstallation(step.node, findNonAptSystem(step)?.installedQuery, context),
-    run: async (step, _memo, context) => {
+    remember: prepareUpdateCommand,
+    run: async (step, memo, context) => {
       const command = findUnchangedCommand(step, context);
       if (command === undefined) return;
       const pins = await wrapQueryErrorAsStepNotStarted(readAptPins(step, context));
       const job = { run: context.state().run, command, timeoutS: context.runtime.config.deadlines.update * 60, pins };
-      await runCommandOrThrow(getHostShell(context, step.node), startUpdateJobCommand(job));
+      await runCommandOrThrow(getHostShell(context, step.node), startUpdateJobCommand(job, getJobsFolder(memo)));
     },
     probe: async (step, baseline, context) => {
       const { node } = step;
-      const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run));
+      const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run, getJobsFolder(baseline)));
       if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${node}` };
       if (job.kind === 'blocked')
         throw new PauseError('check.blocked', {
@@ -79,17 +83,35 @@ export const runUpdateCommandHandler = defineMachineStep(
   },
 );
 
+type UpdateCommandMemo = RejectionBaseline & { readonly hasVolatileVar?: true };
+
+/** @throws PauseError if the machine is on hold, or the list of rejections is damaged. */
+async function prepareUpdateCommand(step: MachineStep, context: RunContext): Promise<UpdateCommandMemo> {
+  if (step.packageManager !== 'other') return prepareInstallation(step.node, findNonAptSystem(step)?.installedQuery, context);
+  const { hold, system } = await runQueries(getHostShell(context, step.node), {
+    hold: holdFilesQuery(context.runtime.config.hold_paths),
+    system: osReleaseOrDefaultQuery,
+  });
+  assertMachineNotOnHold(step.node, hold, context);
+  return isHomeAssistantOs(unwrapQueryResultOrThrow(system)) ? { hasVolatileVar: true } : {};
+}
+
+/** Home Assistant OS keeps `/var` in memory, and the job's files must survive a power cut, or the command would run twice. */
+function getJobsFolder({ hasVolatileVar }: UpdateCommandMemo): string {
+  return hasVolatileVar === true ? '/mnt/data/proxroll-update' : updateJobsFolder;
+}
+
 function findNonAptSystem({ packageManager }: MachineStep): NonAptDistribution | undefined {
   return nonAptDistributions.find(({ tool }) => tool === packageManager);
 }
 
 /** Returns the pins that apply to the command now. They include the updates for which apt would otherwise remove a rejected package. */
 async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {
-  if (findNonAptSystem(step) !== undefined) return [];
+  if ((step.packageManager ?? 'apt') !== 'apt') return [];
   const shell = getHostShell(context, step.node);
   const planned = context.state().plan?.machines?.find(({ node }) => node === step.node)?.set ?? emptyPackageSet;
-  // The plan has no set for a machine that had no updates.
-  const lacksPin = context.runtime.config.approvedVersions !== undefined && !hasApprovalPin(planned);
+  // The plan has no set for a machine that had no updates. With `upgrade: command`, an approval covers the command and no versions.
+  const lacksPin = step.isCommandOnly !== true && context.runtime.config.approvedVersions !== undefined && !hasApprovalPin(planned);
   const pins = unwrapQueryResultOrThrow(await readWithheldVersions(lacksPin ? pinToOwnChanges(planned) : planned, shell));
   if (pins.length === 0) return [];
   return listUpdateCommandPins({
