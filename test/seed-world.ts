@@ -3,6 +3,7 @@ import type { RandomStream } from '../sim/runtime/random.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
 import { addRandomCeph } from './seed-ceph.ts';
 import { applyRandomSettings } from './seed-settings.ts';
+import { useRecipes } from './seed-update-commands.ts';
 import { GiB } from '../sim/world/spec.ts';
 import type { GuestSpec, NodeSpec, PveMajor, WorldSpec } from '../sim/world/spec.ts';
 import { packageSets } from '../sim/world/presets.ts';
@@ -33,7 +34,7 @@ export function generateSeedWorld(seed: number): SeedWorld {
     ownNode: stream.pick(names),
     config: drawConfig(random.stream('seed-policy'), guests, count),
   };
-  return applyRandomSettings(drawn, random);
+  return useRecipes(applyRandomSettings(drawn, random), random.stream('recipes'));
 }
 
 function drawNode(stream: RandomStream, pve: PveMajor, memoryBytes: number, osds: readonly number[]): NodeSpec {
