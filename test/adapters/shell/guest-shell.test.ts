@@ -1,10 +1,11 @@
 /** The scripts run in real shells, with an environment as minimal as a guest's. The behaviour of `pct` and `qm` follows the recordings. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createGuestShell } from '../../../src/adapters/shell/guest-shell.ts';
 import { createLocalShell } from '../../../src/adapters/shell/local-shell.ts';
 import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
@@ -12,7 +13,9 @@ import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
 import { dpkgAuditQuery } from '../../../src/clients/apt/dpkg.ts';
 import { osCodenameQuery } from '../../../src/clients/linux/host.ts';
-import { runQueries } from '../../../src/clients/core/query.ts';
+import { runCommandOrThrow } from '../../../src/clients/core/command.ts';
+import { runQueries, runQuery } from '../../../src/clients/core/query.ts';
+import { startUpdateJobCommand, updateJobStateQuery } from '../../../src/stages/os-patching/clients/update-job.ts';
 import { ShellError, type CommandResult, type Argv, type Shell, type ShellCommand, type Host } from '../../../src/ports/shell.ts';
 import { startGuestAgentServer } from '../../guest-agent-server.ts';
 import { toCommandResult, readRecording } from '../../recorded.ts';
@@ -103,6 +106,16 @@ for (const [guest, onNode, kind] of [
       [answer.exitCode, answer.stdout, answer.stderr],
       [3, "|C|/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\nit's in\n", 'ö\n'],
     );
+  });
+
+  test(`delivers a recipe to ${kind}`, { skip: existsSync('/run/systemd/system') && process.getuid?.() !== 0 }, async () => {
+    const [target, parent] = [{ shell, host: guest }, mkdtempSync(join(folder, 'jobs-'))];
+    const run = `recipe-${parent.slice(-6)}`;
+    const command = `recipe:community-scripts "/no/it's $HOME"`;
+    await runCommandOrThrow(target, startUpdateJobCommand({ run, command, timeoutS: 600 }, parent));
+    const read = () => runQuery(target, updateJobStateQuery(run, parent));
+    while ((await read()).kind === 'working') await delay(200);
+    assert.deepEqual(await read(), { kind: 'exited', exitCode: 75, output: ["/no/it's $HOME does not exist"] });
   });
 
   test(`runs a batch in ${kind} as one call on the node, and continues after a missing command`, async () => {
