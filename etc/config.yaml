@@ -64,9 +64,11 @@
 #   selects them, and `never` excludes them in any case. An entry that selects a VMID needs the name too,
 #   because VMIDs get reused; `proxroll guests` prints the lines to paste. With `snapshot: true` a guest gets a
 #   snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to
-#   you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update` is a shell
-#   command that updates the application in every run, such as `pihole -up`.
-#   `110: {name: dns1, ssh: USER@ADDRESS}` is for a VM without a guest agent. See `docs/guest-updates.md`.
+#   you, and `snapshot: if-possible` also patches guests that cannot have one. With `backup: STORAGE`, a guest
+#   that gets no snapshot is backed up to that storage first. `checks` lists what must answer afterwards, such
+#   as `http://:3000/api/health`. `update` is a shell command that updates the application in every run, such as
+#   `pihole -up`. `110: {name: dns1, ssh: USER@ADDRESS}` is for a VM without a guest agent. See
+#   `docs/guest-updates.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}
 
@@ -86,8 +88,8 @@
 # Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora,
 # Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is
 # reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this
-# cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and
-# `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.
+# cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `backup`, `update`, `upgrade`, `reboot`
+# and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.
 # (mapping to a value in one of several formats)
 #machines: {}
 
@@ -103,7 +105,8 @@
 #   The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither
 #   the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest
 #   must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have
-#   none from the last 8 days.
+#   none from the last 8 days. For a guest with `backup: STORAGE`, a backup of this age on that storage saves a
+#   new one; with `any`, one of 24 hours.
 #   (text)
 #  newest: any
 

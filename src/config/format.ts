@@ -145,6 +145,9 @@ function summarizeGuestPatching(config: Pick<Config, 'guests'>): readonly string
   const single = [...selecting].flatMap((key) => (findName(key) === undefined ? [] : [`${key} (${findName(key) ?? ''})`]));
   const groups = [...selecting].filter((key) => findName(key) === undefined && key !== 'all');
   const withSnapshot = entries.filter(([, entry]) => typeof entry === 'object' && (entry.snapshot ?? false) !== false).map(([key]) => key);
+  const withBackup = entries.flatMap(([key, entry]) =>
+    typeof entry === 'object' && typeof entry.backup === 'string' ? `${key} (to ${entry.backup})` : [],
+  );
   const excluded = entries
     .filter(([key]) => !selecting.has(key))
     .map(([key, entry]) => (parseExclusion(entry) === false ? key : `${key} (never)`));
@@ -155,6 +158,7 @@ function summarizeGuestPatching(config: Pick<Config, 'guests'>): readonly string
     ...formatLine('Guests that match one of these are patched', groups),
     ...formatLine('Guests that are not patched', excluded),
     ...formatLine('Snapshots are turned on for', withSnapshot),
+    ...formatLine('Without a snapshot, a backup is made for', withBackup),
   ];
 }
 

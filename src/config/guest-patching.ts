@@ -12,7 +12,7 @@ type EntrySettings = Extract<GuestPatchEntry, object>;
 /** These settings apply to one guest or other machine. If `upgrade` or `hold_paths` is missing, the global setting applies. */
 export type MachineSettings = Omit<EntrySettings, 'name' | 'ssh' | 'checks' | 'snapshot'> & {
   readonly checks: readonly string[];
-  readonly snapshot: boolean | 'keep';
+  readonly snapshot: NonNullable<EntrySettings['snapshot']>;
 };
 
 export const defaultMachineSettings: MachineSettings = { snapshot: false, checks: [] };
@@ -74,7 +74,7 @@ function listSelectors(entries: readonly SelectedValue<unknown>[]): readonly str
   return entries.map(({ selector }) => selector);
 }
 
-const inheritedSettings = ['snapshot', 'checks', 'update', 'upgrade', 'reboot', 'hold_paths'] as const;
+const inheritedSettings = ['snapshot', 'backup', 'checks', 'update', 'upgrade', 'reboot', 'hold_paths'] as const;
 
 function resolveSettings({ guests }: GuestsConfig, guest: SelectableGuest): readonly (readonly [string, SelectedSetting<unknown>])[] {
   const entries = Object.values(guests.patch).filter((entry) => typeof entry === 'object');

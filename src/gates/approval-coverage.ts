@@ -68,16 +68,22 @@ function listNodeChanges(old: NodePlan, turn: NodePlan, { drain }: ApprovalSetti
   return losesDrain && !doesLess ? ['is no longer drained before the upgrade'] : [];
 }
 
-/** Restarts are compared as disruptions, packages by their versions, and no approval covers the clean-up. */
-const stepsComparedElsewhere: readonly string[] = ['restart', 'fetch', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app', 'clean-up'];
+/** Restarts are compared as disruptions, packages by their versions, backups by their storage, and no approval covers the clean-up. */
+const stepsComparedElsewhere: readonly string[] = [
+  'restart',
+  'fetch',
+  'upgrade',
+  'dnf-upgrade',
+  'apk-upgrade',
+  'update-app',
+  'vzdump',
+  'drop-backup',
+  'clean-up',
+];
 
 function listMachineChanges(old: MachinePlan, turn: MachinePlan): readonly string[] {
   const listKinds = ({ steps }: MachinePlan): readonly string[] => steps.map(({ kind }) => getStepKindWithoutStage(kind));
   const [before, after] = [listKinds(old), listKinds(turn)];
   const added = after.filter((kind) => !before.includes(kind) && !stepsComparedElsewhere.includes(kind));
-  const changesSoftware = after.some((kind) => kind.endsWith('upgrade') || kind === 'update-app');
-  return [
-    ...(added.length === 0 ? [] : [`has further steps: ${added.join(', ')}`]),
-    ...(changesSoftware && before.includes('snapshot') && !after.includes('snapshot') ? ['no longer gets a snapshot'] : []),
-  ];
+  return added.length === 0 ? [] : [`has further steps: ${added.join(', ')}`];
 }

@@ -10,6 +10,7 @@ import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } fro
 import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
 import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
 import { restoreLegacyRestartCauses } from '../model/plan/possible-restarts.ts';
+import { findPlannedBackup, listLostProtections } from '../model/plan/protection.ts';
 import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
@@ -137,7 +138,17 @@ function listAddedActions(old: Turn, turn: Turn): readonly Pick<PlanWidening, 'w
       ? [{ what: findOwnRestart(turn)?.certainty === 'certain' ? 'is rebooted' : 'may be restarted' }]
       : []),
     ...daemons.map((daemon) => ({ what: `restarts the Ceph daemon ${daemon}` })),
+    ...('stage' in old && 'stage' in turn ? listProtectionChanges(old, turn).map((what) => ({ what })) : []),
     ...(isNewCommand ? [{ what: `runs the update command ${command.summary}`, identity: command.sha256 }] : []),
+  ];
+}
+
+function listProtectionChanges(old: MachinePlan, turn: MachinePlan): readonly string[] {
+  const [before, after] = [findPlannedBackup(old), findPlannedBackup(turn)];
+  return [
+    ...listLostProtections(old, turn),
+    ...(after !== undefined && after.storage !== before?.storage ? [`is backed up to ${after.storage}`] : []),
+    ...(after?.freeze === 'copy' && before?.freeze !== 'copy' ? ['is frozen for its backup'] : []),
   ];
 }
 

@@ -1,4 +1,5 @@
 /** Decides whether a guest may be rolled back to its snapshot automatically. A rollback discards all data written after the snapshot. */
+import type { MachineSettings } from '../config/guest-patching.ts';
 import type { GuestKind } from '../model/guests/guest.ts';
 import type { PauseCode } from '../model/run/pause.ts';
 import type { Age } from '../model/time/age.ts';
@@ -8,7 +9,7 @@ export const maxAutoRollbackSnapshotAgeMs = 30 * 60_000;
 
 export interface RollbackDecisionInput {
   /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
-  readonly setting: boolean | 'keep';
+  readonly setting: MachineSettings['snapshot'];
   /** True if the guest has `upgrade: command` but no working `checks`. Its update may replace services, so nothing else proves damage. */
   readonly lacksChecks?: boolean;
   /** True if the guest is managed by HA. The HA manager could then start the guest in the middle of the rollback. */
@@ -27,8 +28,12 @@ export type RollbackRefusal = 'not-enabled' | 'no-checks' | 'ha-managed' | 'fore
 
 export type RollbackDecision = { readonly allowed: true } | { readonly allowed: false; readonly reason: RollbackRefusal };
 
+export function allowsAutomaticRollback(setting: MachineSettings['snapshot']): boolean {
+  return setting === true || setting === 'if-possible';
+}
+
 export function decideRollback(facts: RollbackDecisionInput): RollbackDecision {
-  if (facts.setting !== true) return refuse('not-enabled');
+  if (!allowsAutomaticRollback(facts.setting)) return refuse('not-enabled');
   if (facts.lacksChecks === true) return refuse('no-checks');
   if (facts.isHaManaged) return refuse('ha-managed');
   if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');

@@ -26,7 +26,7 @@ import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
-import { findSnapshotObstacle } from '../stages/os-patching/rollback/snapshot-support.ts';
+import { chooseProtection } from '../stages/os-patching/protection.ts';
 import { summarizePendingUpdates, type MachineInspection, type PatchableMachineInspection } from '../stages/os-patching/inspection.ts';
 import {
   applianceProductsByMachineKind,
@@ -234,9 +234,10 @@ async function findPlanningObstacle(
   const identity = { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) };
   const guests = listGuestsUsingMachineStorage(identity, cluster);
   const consumers = { machine: identity, guests, canStopGuests: findMachineConfig(config, id) !== undefined };
-  return (
-    findDependencyObstacle(consumers, cluster, config) ?? (changesSoftware ? findSnapshotObstacle(machine, cluster, runtime) : undefined)
-  );
+  const obstacle = findDependencyObstacle(consumers, cluster, config);
+  if (obstacle !== undefined || !changesSoftware) return obstacle;
+  const protection = await chooseProtection(machine, identity, cluster, runtime);
+  return 'why' in protection ? protection : undefined;
 }
 
 function buildCountOnlyReading(unnamedUpdates: number, readAtMs: number): UpdateReading {

@@ -3,10 +3,11 @@ import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
-import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
+import { isEmptyPlan, isSkippedAsUpToDate, type MachinePlan, type Plan } from '../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
+import { findPlannedBackup, findReasonForNoSnapshot } from '../model/plan/protection.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
 import { buildFullAndBriefNotificationFacts, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
@@ -56,6 +57,7 @@ export function buildUpcomingRunNotification(
     const list = (formatNames: NameListFormatter) => [
       ...before,
       ...listInterruptionFacts(approval?.admittedPlan ?? plan, earlier, formatNames),
+      ...listProtectionFacts(plan, formatNames),
       ...kernels,
       ...listApprovalFacts(plan, formatNames),
       ...after,
@@ -172,6 +174,19 @@ function listInterruptionFacts(plan: Plan, earlierRuns: readonly RunState[], for
   ];
 }
 
+/** Names the guests that get a backup, and those that get nothing although their settings ask for a snapshot. */
+function listProtectionFacts({ machines = [] }: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
+  const describe = (name: string, isAffected: (turn: MachinePlan) => boolean): readonly NameValuePair[] => {
+    const titles = machines.filter(isAffected).map(({ node }) => node);
+    return titles.length === 0 ? [] : [[name, formatNames(titles)]];
+  };
+  return [
+    ...describe('backup first', (turn) => findPlannedBackup(turn) !== undefined),
+    ...describe('frozen for the backup', (turn) => findPlannedBackup(turn)?.freeze === 'copy'),
+    ...describe('no snapshot or backup', (turn) => findPlannedBackup(turn) === undefined && findReasonForNoSnapshot(turn) !== undefined),
+  ];
+}
+
 /** Names a new kernel series with what it endangers on each machine, and the kernels that wait for the lead node. */
 function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]): readonly NameValuePair[] {
   const describe = (check: string) =>
@@ -199,7 +214,7 @@ export function formatExpectedDowntime(
 ): string {
   const titles = new Map<string, string[]>();
   for (const { title, for: time } of estimateGuestDowntimes(plan, earlierRuns)) {
-    const labels = { restart: 'briefly', possible: 'may restart', unknown: 'for several minutes' };
+    const labels = { restart: 'briefly', possible: 'may restart', freeze: 'may be frozen for a backup', unknown: 'for several minutes' };
     const duration = typeof time === 'string' ? labels[time] : `for about ${formatRoundedMinutes(time)}`;
     titles.set(duration, [...(titles.get(duration) ?? []), title]);
   }

@@ -49,7 +49,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     (text) => [text],
   ),
   ...same(
-    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport didCommandFailBeforeTouchingGuest stripErrorPrefix',
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest stripErrorPrefix',
     (text) => [text],
   ),
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),
@@ -127,6 +127,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   guestSnapshotsQuery: () => [guest],
   guestSnapshotStateQuery: () => ['pve1', guest],
   snapshotSupportQuery: () => ['pve1', guest],
+  guestBackupsQuery: () => ['pve1', 'local', 101],
   storedBackupsQuery: () => ['pve1', 'local'],
   diskSizesQuery: () => ['shared'],
   runningMachinesQuery: () => ['pve1'],

@@ -19,6 +19,7 @@ import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/cl
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
 import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots.ts';
+import { deleteBackupCommand, vzdumpArgv } from '../../src/stages/os-patching/clients/vzdump.ts';
 import * as ha from '../../src/clients/proxmox/ha-manager.ts';
 import { selectedGuestConfigsQuery } from '../../src/clients/proxmox/guests/guest-config.ts';
 import { statPathsQuery } from '../../src/stages/pve/clients/host-paths.ts';
@@ -149,6 +150,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
     (key) => (word) => guard.startRebootAlertTimer(at, { run: 'x', node: 'x', afterS: 1, haMaintenance: true, noout: true, [key]: word }),
   ),
   setGuestAgentOption: [(word) => setGuestAgentOption(at, 120, word)],
+  deleteBackupCommand: [deleteBackupCommand],
+  vzdumpArgv: [(word) => vzdumpArgv(120, word, 'run'), (word) => vzdumpArgv(120, 'usb', word)],
   deleteSnapshotArgv: [(word) => snapshots.deleteSnapshotArgv(guest, word)],
   repairSnapshotArgv: [(word) => snapshots.repairSnapshotArgv(guest, word, 'roll-back')],
   rollBackSnapshotArgv: [(word) => snapshots.rollBackSnapshotArgv(guest, word)],
@@ -222,6 +225,7 @@ const wordless = new Set([
     'decodeCsrQuery',
     'inspectSigningRequest',
     'processCommandLineQuery',
+    'guestBackupsQuery',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
     'snapshotSupportQuery',

@@ -10,7 +10,7 @@ import {
   type SkippedMachine,
 } from '../../model/plan/plan.ts';
 import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
-import type { MachineStep, Step } from '../../model/plan/step.ts';
+import type { MachineStep, PlannedBackup, Step } from '../../model/plan/step.ts';
 import type { RunTargets, TargetMachine, UnusableTarget } from '../../model/plan/targets.ts';
 import {
   advice,
@@ -34,15 +34,23 @@ import type { RunSchedule } from '../../model/run/run-schedule.ts';
 
 type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[number];
 
+const plannedBackup = object<PlannedBackup>({
+  storage: [text, 'The storage that the backup is written to.'],
+  leftOut: [texts, 'The disks and mount points that the backup lacks.'],
+  freeze: [optional(oneOf('moment', 'copy')), 'The container is frozen for a `moment`, or during the `copy` of its last changes.'],
+});
+
 const step = named(
   'Step',
   'One step of a run. Its other fields depend on its kind, and are not part of the interface.',
-  openObject<Pick<Step, 'id' | 'kind' | 'node' | 'why'> & Pick<MachineStep, 'usuallyS'>>({
+  openObject<Pick<Step, 'id' | 'kind' | 'node' | 'why'> & Pick<MachineStep, 'usuallyS' | 'backup' | 'withoutSnapshot'>>({
     id: [text, 'The id in plans, logs and reports, such as `pve/pve2/reboot`.'],
     kind: [text, 'What the step does, such as `reboot` or `guests:restart`.'],
     node: [text, 'The machine that it works on.', { as: 'machine' }],
     why: [text, 'Why it is needed.', { as: 'reason' }],
     usuallyS: [optional(number), 'The estimated duration, until the step has been measured.', { as: 'estimatedSeconds' }],
+    backup: [optional(plannedBackup), 'Set on the step that backs a guest up.'],
+    withoutSnapshot: [optional(text), "Set on a guest's first step: why it goes without the snapshot that its settings ask for."],
   }),
 );
 
@@ -106,7 +114,7 @@ export const plannedInterruptions = list(
       kind: [oneOf('node', 'guest', 'machine'), 'What is interrupted.'],
       vmid: [optional(number), "A guest's VMID."],
       turn: [text, 'The node or machine whose update causes it.'],
-      effect: [oneOf('restart', 'stop'), '`stop` lasts until that node or machine is back.'],
+      effect: [oneOf('restart', 'stop', 'freeze'), '`stop` lasts until that node or machine is back. A `freeze` is part of a backup.'],
       certainty: [oneOf('certain', 'possible'), 'A `possible` restart happens only if the upgrade turns out to need it.'],
     }),
   ),

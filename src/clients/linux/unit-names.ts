@@ -43,6 +43,10 @@ export function guestOperationUnitName(vmid: number, run: string, attempt: numbe
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-${attempt}`;
 }
 
+export function backupUnitName(vmid: number, run: string): string {
+  return `${unitNameBuilder(`guest-${vmid}`)(run)}-backup`;
+}
+
 /**
  * Returns the name of the transient systemd unit that runs one hook command.
  *

@@ -36,12 +36,17 @@ const updateCommandSchema = z
     if (setting.kind === 'invalid') context.addIssue({ code: 'custom', message: setting.problem });
   });
 const checksSchema = z.array(serviceCheckSchema);
-const snapshotSchema = z.union([z.boolean(), z.literal('keep')], { error: 'must be true, false or keep' });
+const snapshotSchema = z.union([z.boolean(), z.literal('keep'), z.literal('if-possible')], {
+  error: 'must be true, false, keep or if-possible',
+});
+const backupRequirement = 'must be the id of a storage, such as usb-backup, or false';
+const backupSchema = z.union([z.literal(false), z.string().regex(/^[a-z][\w.-]*$/i, backupRequirement)], { error: backupRequirement });
 
 /** Entries under `guests.patch` have these settings too. */
 export const machineSettingKeys = {
   checks: checksSchema.optional(),
   snapshot: snapshotSchema.optional(),
+  backup: backupSchema.optional(),
   upgrade: z.enum(['full', 'security', 'command']).optional(),
   reboot: z.enum(rebootModes).optional(),
   update: updateCommandSchema.optional(),
@@ -105,6 +110,7 @@ const linuxMachineSchema = z
       if (machine.ssh !== undefined) addIssue('ssh', `can only be used for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
       if (machine.name !== undefined) addIssue('name', 'can only be used for a guest: remove it');
       if (machine.snapshot !== false) addIssue('snapshot', 'can only be used for a guest: remove it');
+      if (typeof machine.backup === 'string') addIssue('backup', 'can only be used for a guest: remove it');
     }
   });
 

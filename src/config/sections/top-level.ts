@@ -55,7 +55,7 @@ export const keysSchema = z.strictObject({
     .record(machineNameSchema, machineSchema)
     .default({})
     .describe(
-      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `update`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
+      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `backup`, `update`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
     ),
   storage_servers: z
     .record(z.string().regex(/^[a-z][\w.-]*$/i, 'must be the id of a storage, such as tank'), storageServersSchema)
@@ -70,7 +70,7 @@ export const keysSchema = z.strictObject({
         .refine((text) => text === 'any' || (parseQuantity(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
         .default('any')
         .describe(
-          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
+          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days. For a guest with `backup: STORAGE`, a backup of this age on that storage saves a new one; with `any`, one of 24 hours.',
         ),
     })
     .prefault({})

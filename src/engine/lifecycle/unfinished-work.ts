@@ -60,8 +60,8 @@ async function describeInterruptedMachine(machinePlan: MachinePlan, context: Run
         ...(await listRestartNotesAfterCancellation(machinePlan, context)),
       ]
     : [];
-  const keepsSnapshot = unfinished.some((step) => isStepOfKind(step, 'drop-snapshot'));
-  return [...changes, ...(keepsSnapshot ? await listFailureNotes(first, context) : [])];
+  const keepsOldState = unfinished.some((step) => isStepOfKind(step, 'drop-snapshot', 'drop-backup'));
+  return [...changes, ...(keepsOldState ? await listFailureNotes(first, context) : [])];
 }
 
 function describeUnfinishedStep(step: MachineStep, state: RunState): readonly string[] {

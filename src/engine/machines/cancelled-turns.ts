@@ -70,7 +70,7 @@ export async function finishCancelledTurn(machinePlan: MachinePlan, context: Run
 }
 
 function isChangeUnderWay(step: MachineStep, context: RunContext): boolean {
-  const isChange = isUpgradeStep(step) || isRestartStep(step) || isStepOfKind(step, 'snapshot');
+  const isChange = isUpgradeStep(step) || isRestartStep(step) || isStepOfKind(step, 'snapshot', 'vzdump');
   return isChange && getStepStatus(step, context.state()) === 'in-flight';
 }
 

@@ -2,7 +2,7 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
-import { maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
+import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
@@ -38,6 +38,11 @@ import { formatCommandWithScope } from '../../model/plan/targets.ts';
  */
 type StagePhase = 'before-nodes' | 'after-nodes';
 
+interface StepQueues {
+  readonly restarts: Semaphore;
+  readonly backups: Semaphore;
+}
+
 /**
  * Patches all machines that belong to this stage and phase.
  *
@@ -48,12 +53,12 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const { plan } = context.state();
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
-  const restarts = createSemaphore(1);
+  const queues = { restarts: createSemaphore(1), backups: createSemaphore(1) };
   const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
   const running = new Map<MachinePlan, Promise<void>>();
   const errors: unknown[] = [];
   const begin = (machinePlan: MachinePlan) => {
-    const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), restarts, context)
+    const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), queues, context)
       .catch(async (error: unknown) => {
         // This does not wait for the other machines, whose upgrades could use up the time in which a rollback is allowed.
         if (error instanceof CancelRequestedError) await finishCancelledTurn(machinePlan, context);
@@ -83,7 +88,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */
 function withRollbackLimit(error: unknown, { node: machine, steps: [step] }: MachinePlan, context: RunContext): unknown {
   if (!(error instanceof PauseError) || error.code !== 'asked' || !isUnverifiedSinceSnapshot(machine, context.state())) return error;
-  if (step === undefined || getPlannedSettings(step, context).snapshot !== true) return error;
+  if (step === undefined || !allowsAutomaticRollback(getPlannedSettings(step, context).snapshot)) return error;
   const limit = `it can be rolled back automatically only within ${formatDuration(maxAutoRollbackSnapshotAgeMs)} of its snapshot`;
   return new PauseError('asked', {
     ...error.draft,
@@ -191,7 +196,7 @@ async function runTurn(
   machinePlan: MachinePlan,
   stage: MachinePatchStage,
   kind: EarlyGuestPatchMode,
-  restarts: Semaphore,
+  queues: StepQueues,
   context: RunContext,
 ): Promise<void> {
   const { node } = machinePlan;
@@ -202,7 +207,7 @@ async function runTurn(
     assertEnoughTimeToPatchMachine(node, estimateMachineTurn(steps), context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
-  await runSteps(getMachinePatchSteps(node, context.state()).upgrade, restarts, context);
+  await runSteps(getMachinePatchSteps(node, context.state()).upgrade, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   // The guest's restart is deferred until its node reboots, which may be hours away. The guest is in service until then, so its "after"
   // hooks run and its silences end now.
@@ -211,7 +216,7 @@ async function runTurn(
   const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
   if (wasVerifiedWithoutRestart(node, context.state())) await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest });
-  await runSteps(rest, restarts, context);
+  await runSteps(rest, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = rest.some(isRestartStep);
   const restartNotes = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
@@ -221,7 +226,7 @@ async function runTurn(
 }
 
 /** Executes one machine's steps in order, and stops at the first step that fails. */
-async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, context: RunContext): Promise<void> {
+async function runSteps(steps: readonly MachineStep[], { restarts, backups }: StepQueues, context: RunContext): Promise<void> {
   let release: (() => void) | undefined;
   try {
     for (const step of steps) {
@@ -232,7 +237,9 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
       for (const due of [...repeated, step]) {
         const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
-        await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined);
+        // A node runs one vzdump at a time, and each backup must see the space that the previous one has left.
+        const endBackup = due.backup === undefined ? undefined : await backups.acquire();
+        await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined).finally(endBackup);
         if (isMachineFinishedOrSkipped(step.node, context)) return;
       }
     }

@@ -1,10 +1,11 @@
 /**
  * A pause brings a backup or file server back online and starts the guests whose disks it stores. The steps that took the server out of
- * service must then run again before it is upgraded or restarted.
+ * service must then run again before it is upgraded or restarted. A pause also ages a guest's backup, so that is checked again.
  */
 import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../run-context.ts';
+import { hasMachineChanged, isUpgradeStep } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { isAtOrAfter } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
@@ -14,6 +15,7 @@ const kindsNeedingPreparation: readonly string[] = [
   'shut-guests',
   'close',
   'snapshot',
+  'vzdump',
   'upgrade',
   'dnf-upgrade',
   'apk-upgrade',
@@ -24,6 +26,21 @@ const kindsNeedingPreparation: readonly string[] = [
 
 /** Lists the finished steps that have to run again before this one. */
 export function listStepsToRepeatBefore(next: MachineStep, context: RunContext): readonly MachineStep[] {
+  const repeated = [...listPreparationsToRepeat(next, context), ...listBackupsToRepeat(next, context)];
+  return getMachinePatchSteps(next.node, context.state()).upgrade.filter((step) => repeated.some(({ id }) => id === step.id));
+}
+
+function listBackupsToRepeat(next: MachineStep, context: RunContext): readonly MachineStep[] {
+  const state = context.state();
+  if (!isUpgradeStep(next) || hasMachineChanged(next.node, state)) return [];
+  return getMachinePatchSteps(next.node, state).upgrade.filter(({ id, backup }) => {
+    const stepState = state.steps.get(id);
+    if (backup === undefined || stepState?.status !== 'done') return false;
+    return state.pauses.some(({ startedAtMs }) => isAtOrAfter(readTimeline(context), startedAtMs, stepState.startedAtMs));
+  });
+}
+
+function listPreparationsToRepeat(next: MachineStep, context: RunContext): readonly MachineStep[] {
   const state = context.state();
   const kind = getStepKindWithoutStage(next.kind);
   const status = state.steps.get(next.id)?.status;

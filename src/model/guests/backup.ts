@@ -27,6 +27,15 @@ export interface StoredBackup {
   readonly atMs: number;
 }
 
+/** A stored backup, with what identifies it and decides whether it may be deleted. */
+export interface BackupVolume extends StoredBackup {
+  /** The volume ID, such as `usb:backup/vzdump-lxc-110-2026_12_18-16_38_23.tar.zst`. */
+  readonly volume: string;
+  readonly isProtected: boolean;
+  readonly bytes?: number;
+  readonly notes?: string;
+}
+
 /** The newest backup of each guest on one storage. */
 export interface BackupListing {
   readonly storage: string;

@@ -169,6 +169,8 @@ export interface GuestVolume {
   readonly sizeUnknownBecause?: string;
   /** False if the volume is excluded from replication (`replicate=0`). */
   readonly replicated?: false;
+  /** The option `backup`, if it is set. Its default is true for a VM's disk, and false for a container's mount point. */
+  readonly backup?: boolean;
   /** The template's base image, if the volume is a linked clone. */
   readonly cloneOf?: string;
 }

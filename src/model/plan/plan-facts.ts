@@ -27,6 +27,7 @@ import { addHookCommandHashes, identifyHookCommand } from '../run/hook-secrets.t
 import { withholdingTexts } from '../packages/rejection-text.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
 import { describePossibleRestart, limitPossibleRestarts } from './possible-restarts.ts';
+import { describePlannedBackup } from './protection.ts';
 import { describeTargets } from './targets.ts';
 import { getDrainScope } from './drain-scope.ts';
 import { translateLegacyNodePlans } from './legacy-node-plans.ts';
@@ -142,9 +143,15 @@ function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
     ...(findOwnRestart(machinePlan)?.certainty === 'possible'
       ? [{ data: ['may-restart'], what: describePossibleRestart(restartCauses), followsUpdates: true as const }]
       : []),
+    ...steps.flatMap(listBackupFacts),
     ...steps.flatMap(listUpdateCommandFacts),
     ...(set === undefined ? [] : listPackageFacts(set)),
   ];
+}
+
+function listBackupFacts({ backup }: MachineStep): readonly MachineFact[] {
+  if (backup === undefined) return [];
+  return [{ data: ['backup', backup.storage, backup.leftOut, backup.freeze], what: describePlannedBackup(backup).join('; ') }];
 }
 
 function listUpdateCommandFacts({ updateCommand, isCommandOnly }: MachineStep): readonly MachineFact[] {

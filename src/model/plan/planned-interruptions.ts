@@ -13,8 +13,8 @@ export interface PlannedInterruption {
   readonly vmid?: number;
   /** The node or machine whose update causes the interruption. */
   readonly turn: string;
-  readonly effect: DisruptedGuest['effect'];
-  /** A `possible` restart happens only if the upgrade turns out to need it. */
+  readonly effect: DisruptedGuest['effect'] | 'freeze';
+  /** A `possible` restart happens only if the upgrade turns out to need it, and a `freeze` only if a new backup is made. */
   readonly certainty: 'certain' | 'possible';
 }
 
@@ -31,7 +31,13 @@ function listTurnInterruptions(turn: NodePlan | MachinePlan): readonly PlannedIn
     turn: turn.node,
     certainty: 'certain',
   }));
-  return own === undefined ? guests : [own, ...guests];
+  return [...listFreezes(turn), ...(own === undefined ? [] : [own]), ...guests];
+}
+
+function listFreezes(turn: NodePlan | MachinePlan): readonly PlannedInterruption[] {
+  const guest = 'stage' in turn ? turn.steps.find(({ backup }) => backup?.freeze === 'copy')?.guest : undefined;
+  if (guest === undefined) return [];
+  return [{ title: turn.node, kind: 'guest', vmid: guest.vmid, turn: turn.node, effect: 'freeze', certainty: 'possible' }];
 }
 
 /** Returns the restart of the node, guest or machine that the turn patches, if the plan announces one. */

@@ -73,6 +73,7 @@ const disruptionsByMachineStepKind: ReadonlyMap<string, StepDisruption> = new Ma
   ['start-guests', none],
   ['prove', none],
   ['drop-snapshot', none],
+  ['drop-backup', none],
 ]);
 
 /** An upgrade restarts the server's services, and so cuts its clients off just as taking it offline does. */
@@ -82,7 +83,8 @@ export function getStepDisruption(step: Step): StepDisruption {
   if (!isMachineStep(step)) return disruptionsByNodeStepKind[step.kind];
   // Renewing a certificate or installing an exporter leaves the machine's services running.
   if (step.certificate !== undefined || step.exporter !== undefined) return none;
-  if (clientInterruptingStepPattern.test(step.kind)) return { machine: 'affected', interruptsClients: true };
+  if (clientInterruptingStepPattern.test(step.kind) || step.backup?.freeze === 'copy')
+    return { machine: 'affected', interruptsClients: true };
   return disruptionsByMachineStepKind.get(getStepKindWithoutStage(step.kind)) ?? { machine: 'affected' };
 }
 

@@ -169,6 +169,10 @@ export interface MachineStep extends StepBase {
   /** The guests whose disks are stored on this machine. They are shut down while the machine is patched. */
   readonly dependants?: readonly StorageDependentGuest[];
   readonly updateCommand?: PlannedUpdateCommand;
+  /** Set on the step that backs the guest up. */
+  readonly backup?: PlannedBackup;
+  /** Set on a turn's first step: why the guest goes without the snapshot that its settings ask for. */
+  readonly withoutSnapshot?: string;
   /**
    * The machine's package manager. The steps that run the `update` command or restart a machine without apt carry this value, because the
    * machine's plan may contain no package upgrade step.
@@ -180,6 +184,14 @@ export interface MachineStep extends StepBase {
 
 /** `other` is a package manager that proxroll cannot use, or none. */
 export type PackageManager = 'apt' | 'dnf' | 'apk' | 'other';
+
+export interface PlannedBackup {
+  readonly storage: string;
+  /** The disks and mount points that the backup lacks, such as `mp0 (/mnt/films)`. */
+  readonly leftOut: readonly string[];
+  /** A container is frozen for a `moment` to snapshot several volumes, or during a `copy` of its last changes if they have no snapshots. */
+  readonly freeze?: 'moment' | 'copy';
+}
 
 /** Identifies an `update` command. The command itself is read from the configuration, because it may contain a secret. */
 export interface PlannedUpdateCommand {

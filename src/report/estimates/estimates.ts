@@ -88,21 +88,22 @@ export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState
 export interface EstimatedDowntime {
   readonly title: string;
   /**
-   * The downtime in milliseconds, `restart` for a brief restart, `possible` for a restart that may not be needed, or `unknown` if the steps
-   * involved have never been measured.
+   * The downtime in milliseconds, `restart` for a brief restart, `possible` for a restart that may not be needed, `freeze` for a backup that
+   * freezes the guest, or `unknown` if the steps involved have never been measured.
    */
-  readonly for: number | 'restart' | 'possible' | 'unknown';
+  readonly for: number | 'restart' | 'possible' | 'freeze' | 'unknown';
 }
 
 /** Lists each guest that the plan interrupts, with its longest kind of downtime as estimated from earlier runs. */
 export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunState[]): readonly EstimatedDowntime[] {
   const stats = buildStepDurationStats(earlierRuns);
   const estimate = (interruption: PlannedInterruption): EstimatedDowntime['for'] => {
+    if (interruption.effect === 'freeze') return 'freeze';
     if (interruption.certainty === 'possible') return 'possible';
     if (interruption.effect === 'restart') return 'restart';
     return sumMedianDurations(listStepsWhileStopped(interruption, plan), { plan }, stats) ?? 'unknown';
   };
-  const getRank = ({ for: time }: EstimatedDowntime) => (time === 'possible' ? 2 : time === 'restart' ? 1 : 0);
+  const getRank = ({ for: time }: EstimatedDowntime) => (time === 'possible' ? 3 : time === 'freeze' ? 2 : time === 'restart' ? 1 : 0);
   const longestFirst = listPlannedInterruptions(plan)
     .filter(({ kind }) => kind === 'guest')
     .map((interruption) => ({ title: interruption.title, for: estimate(interruption) }))

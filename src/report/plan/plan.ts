@@ -17,6 +17,7 @@ import {
   type MigrationPlanSummary,
   type NodePlan,
 } from '../../model/plan/plan.ts';
+import { describeProtection } from '../../model/plan/protection.ts';
 import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { describePossibleRestart } from '../../model/plan/possible-restarts.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
@@ -142,15 +143,14 @@ export function describeNodePlan(
 }
 
 export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescription {
-  const { node, steps, plannedWork, note, restartCauses = [] } = machinePlan;
-  const snapshot = steps.some(({ kind }) => kind.endsWith(':snapshot')) ? ['snapshot first'] : [];
+  const { node, plannedWork, note, restartCauses = [] } = machinePlan;
   const stopped = listDisruptedGuests(machinePlan).map(({ title }) => title);
   return {
     node,
     facts: [
       ...plannedWork,
       ...(findOwnRestart(machinePlan)?.certainty === 'possible' ? [describePossibleRestart(restartCauses)] : []),
-      ...snapshot,
+      ...describeProtection(machinePlan),
       ...formatLabelledNames('stopped during the update: ', stopped),
       ...(note === undefined ? [] : [note]),
     ],

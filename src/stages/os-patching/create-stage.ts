@@ -14,7 +14,7 @@ import { getNoUpgradeSkipReason, isSkippedAsUpToDate, type SkippedMachine, type 
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { learnSecurityFixes } from '../../engine/cves/learn-fixes.ts';
 import { planningRetryAfterMs } from '../../engine/cves/pending-cves.ts';
-import { isStepOfKind } from '../../engine/machines/turn-progress.ts';
+import { isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
@@ -32,7 +32,8 @@ import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
-import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
+import { describeKeptGuestBackup } from './backup/backup-facts.ts';
+import { chooseProtection } from './protection.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { getRecordedBaseline } from './verification/recorded-baseline.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
@@ -166,7 +167,7 @@ export function createOsPatchingStage(
     undo: async (step, failure, context) =>
       (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps),
     getHealthBaseline: getRecordedBaseline,
-    afterFailure: describeKeptGuestSnapshot,
+    afterFailure: (step, context) => [...describeKeptGuestSnapshot(step, context), ...describeKeptGuestBackup(step, context)],
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
     hasRestartedDuringTurn,
@@ -279,8 +280,11 @@ async function planStage(
       canStopGuests: specifics.canStopGuests === true,
     };
     const obstacle = findDependencyObstacle(consumers, cluster, runtime.config);
-    const takesSnapshot = plan.steps.some((step) => isStepOfKind(step, 'snapshot'));
-    return obstacle ?? (takesSnapshot ? await findSnapshotObstacle(machine, cluster, runtime) : undefined) ?? plan;
+    if (obstacle !== undefined || !plan.steps.some(isUpgradeStep)) return obstacle ?? plan;
+    // Only a guest that is going to be changed is worth the queries.
+    const protection = await chooseProtection(machine, consumers.machine, cluster, runtime);
+    if ('why' in protection) return protection;
+    return planMachinePatching(stage, machine, { ...input, ...protection }, steps, specifics.steps) ?? plan;
   };
   const machines: PlannedMachine[] = [];
   const skipped: SkippedMachine[] = [];

@@ -2,15 +2,23 @@
  * Compares the steps that were planned for a machine with today's configuration. Both the configuration and a guest's tags may have been
  * edited while the run was paused.
  */
-import { decideGuestSelection, describePatchConflict, findGuestConfigByVmid, findPatchConflict } from '../../config/guest-patching.ts';
+import {
+  decideGuestSelection,
+  describePatchConflict,
+  findGuestConfigByVmid,
+  findPatchConflict,
+  type MachineSettings,
+} from '../../config/guest-patching.ts';
 import { findMachineConfig, getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { findUnmatchedSelectors, isProtectionAddedSinceStart, type SelectorUse } from '../../config/selector-problems.ts';
 import { identifyPlannedMachine } from '../../engine/machines/planned-settings.ts';
-import { isStepOfKind, isUpgradeStep } from '../../engine/machines/turn-progress.ts';
+import { isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { findGuestName, type SelectableGuest } from '../../model/guests/selector.ts';
 import { isSecuritySelection } from '../../model/packages/package-set.ts';
 import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { findPlannedBackup, findReasonForNoSnapshot, takesSnapshot } from '../../model/plan/protection.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 
@@ -45,10 +53,18 @@ export function explainOutdatedPlan(
   const upgrades = steps.filter(isUpgradeStep);
   if (upgrades.length === 0) return undefined;
   if (config.upgrade === 'none') return 'upgrade is now set to none';
-  const { snapshot, upgrade = config.upgrade } = getMachineSettings(config, machine);
-  if (snapshot !== false && !steps.some((step) => isStepOfKind(step, 'snapshot')))
-    return 'it was planned without the snapshot that the configuration now asks for';
+  const { upgrade = config.upgrade, ...settings } = getMachineSettings(config, machine);
+  const missing = findMissingProtection({ steps }, settings);
+  if (missing !== undefined) return `it was planned without the ${missing} that the configuration now asks for`;
   if (upgrade === 'command' && !isCommandOnlyPlan({ steps })) return 'it was planned before it got upgrade: command';
   const installsEverything = upgrades.some(({ set }) => set !== undefined && !isSecuritySelection(set));
   return upgrade === 'security' && installsEverything ? 'it was planned with all updates, but upgrade is now set to security' : undefined;
+}
+
+function findMissingProtection(turn: Pick<MachinePlan, 'steps'>, { snapshot, backup }: MachineSettings): string | undefined {
+  if (takesSnapshot(turn)) return undefined;
+  const hasBackup = typeof backup === 'string';
+  const mayGoWithout = findReasonForNoSnapshot(turn) !== undefined && (snapshot === 'if-possible' || hasBackup);
+  if (snapshot !== false && !mayGoWithout) return 'snapshot';
+  return hasBackup && findPlannedBackup(turn)?.storage !== backup ? `backup to ${backup}` : undefined;
 }

@@ -23,6 +23,8 @@ import { listPackageNotes } from '../../model/packages/rejection-text.ts';
 import { describePackageCount } from '../../model/plan/package-changes.ts';
 import { describeRestartCauses } from '../../model/plan/possible-restarts.ts';
 import { lacksChecksForRollback, listCommandOnlyNotes } from './command-only.ts';
+import { allowsAutomaticRollback } from '../../gates/rollback.ts';
+import type { Protection } from './protection.ts';
 import { listRestartCauses, type RestartCauseFacts } from './restart-causes.ts';
 
 /**
@@ -103,6 +105,8 @@ type StepWord =
   | 'precheck'
   | 'fetch'
   | 'snapshot'
+  | 'vzdump'
+  | 'drop-backup'
   | 'update-app'
   | 'agent'
   | 'agent-device'
@@ -111,7 +115,7 @@ type StepWord =
   | 'prove'
   | 'drop-snapshot';
 
-export interface MachinePlanInput extends RestartCauseFacts {
+export interface MachinePlanInput extends RestartCauseFacts, Protection {
   readonly tool: PackageManager;
   /** The reasons why the machine already needs a restart before the upgrade. */
   readonly restart: readonly string[];
@@ -119,7 +123,6 @@ export interface MachinePlanInput extends RestartCauseFacts {
   readonly kernels: readonly string[];
   /** False if a security fix alone does not make the machine restart. */
   readonly restartsForFixes?: boolean;
-  readonly snapshot: boolean;
   /** The reasons why other machines depend on this machine, such as `it is a DNS server`. */
   readonly needed: readonly string[];
   /** True if the cluster's quorum device runs on this machine. */
@@ -161,6 +164,8 @@ export function planMachinePatching(
     restart,
     kernels,
     snapshot,
+    withoutSnapshot,
+    backup,
     needed,
     restartsForFixes = true,
     isVoting = false,
@@ -222,7 +227,13 @@ export function planMachinePatching(
   };
   const restartStep = (why: string) =>
     step('restart', why, { ...(isVoting ? { isVoting } : {}), ...(tool === 'apt' ? {} : { packageManager: tool }), ...commandOnly });
-  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && changesSoftware && !lacksChecksForRollback(settings);
+  const mayRollBack =
+    snapshot &&
+    allowsAutomaticRollback(settings.snapshot) &&
+    guest?.ha === undefined &&
+    changesSoftware &&
+    !lacksChecksForRollback(settings);
+  const backupSteps = backup === undefined || !changesSoftware ? [] : [step('vzdump', `to ${backup.storage}`, { backup })];
   const changes = [
     ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
     ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
@@ -242,11 +253,12 @@ export function planMachinePatching(
     ...(mayRestart && restartCauses.length > 0 ? { restartCauses } : {}),
     precheck: step('precheck', "checking the guest's health; its restart is postponed until its node reboots"),
     steps: [
-      step('look', 'recording the running services'),
+      step('look', 'recording the running services', omitUndefined({ withoutSnapshot })),
       ...(tool === 'apt' && !isEmptyPackageSet(pending)
         ? [step('fetch', 'downloading packages before making any change', { set: pending })]
         : []),
-      ...before.map(extraStep),
+      // A server stays in service during its backup, unless that freezes it.
+      ...(backup?.freeze === 'copy' ? [...before.map(extraStep), ...backupSteps] : [...backupSteps, ...before.map(extraStep)]),
       ...(snapshot && changesSoftware ? [step('snapshot', 'taking a snapshot in case the upgrade breaks something')] : []),
       ...(tool === 'other' || isEmptyPackageSet(pending)
         ? []
@@ -268,6 +280,7 @@ export function planMachinePatching(
       step('prove', 'checking that all services are back'),
       ...afterProof.map(extraStep),
       ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
+      ...(backupSteps.length === 0 ? [] : [step('drop-backup', "deleting proxroll's earlier backup after a successful check")]),
     ],
     plannedWork: [
       ...changes,

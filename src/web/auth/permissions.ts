@@ -176,7 +176,8 @@ export function findMissingPrivileges(
     // The account needs privileges on all guests of each affected node, even if the plan does not move them. The node may still turn out to
     // need a reboot after its upgrade.
     for (const [vmid, { node }] of permissions.guests) if (scope.nodes.includes(node)) checkGuest(vmid, onGuest);
-    for (const { vmid, kind } of scope.patchedGuests) checkGuest(vmid, patchesGuests ? [...onGuest, ...patchPrivileges[kind]] : onGuest);
+    for (const { vmid, kind, isBackedUp } of scope.patchedGuests)
+      checkGuest(vmid, patchesGuests ? [...onGuest, ...patchPrivileges[kind], ...(isBackedUp === true ? ['VM.Backup'] : [])] : onGuest);
   }
   return [...missing].map(([on, privileges]) => ({ on, privileges }));
 }

@@ -2,11 +2,13 @@
 import type { GuestKind } from '../../model/guests/guest.ts';
 import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
+import { findPlannedBackup } from '../../model/plan/protection.ts';
 import { shouldReplanWithNewPackages, type RunState } from '../../engine/journal/run-state.ts';
 
 interface PatchedGuest {
   readonly kind: GuestKind;
   readonly vmid: number;
+  readonly isBackedUp?: true;
 }
 
 /**
@@ -25,7 +27,10 @@ export type PermissionScope =
 export function getPlanPermissionScope(plan: Plan | undefined): PermissionScope {
   if (plan === undefined) return 'cluster';
   const { nodePlans, machines = [] } = plan;
-  const patchedGuests = machines.flatMap((machine) => findGuestOfMachinePlan(machine) ?? []);
+  const patchedGuests = machines.flatMap((machine): readonly PatchedGuest[] => {
+    const guest = findGuestOfMachinePlan(machine);
+    return guest === undefined ? [] : [findPlannedBackup(machine) === undefined ? guest : { ...guest, isBackedUp: true }];
+  });
   // Backup servers, network devices and certificates have no ACL path in Proxmox VE, and the whole cluster may depend on them.
   if (patchedGuests.length < machines.length) return 'cluster';
   // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.

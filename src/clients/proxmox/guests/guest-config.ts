@@ -289,14 +289,21 @@ function parseContainerVolume(key: string, value: string): GuestVolume | undefin
   return { key, ...parseStorageName(volume), volume, use, ...parseVolumeOptions(value, volume) };
 }
 
-function parseVolumeOptions(value: string, volume: string): Pick<GuestVolume, 'declaredShared' | 'bytes' | 'replicated' | 'cloneOf'> {
+function parseVolumeOptions(
+  value: string,
+  volume: string,
+): Pick<GuestVolume, 'declaredShared' | 'bytes' | 'replicated' | 'backup' | 'cloneOf'> {
   // Linked clones look like `local:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2` or `zfs:basevol-100-disk-0/subvol-101-disk-0`
   // (parse_volname in pve-storage's plugins).
   const cloneOf = /^[^/:]*:(?:\d+\/)?(base(?:vol)?-\d+-[^/]+)\/./.exec(volume)?.[1];
   return {
     declaredShared: parsePveBoolean(getPropertyStringValue(value, 'shared')) === true,
     ...(parsePveBoolean(getPropertyStringValue(value, 'replicate')) === false ? { replicated: false as const } : {}),
-    ...omitUndefined({ bytes: parseSizeBytes(getPropertyStringValue(value, 'size')), cloneOf }),
+    ...omitUndefined({
+      bytes: parseSizeBytes(getPropertyStringValue(value, 'size')),
+      backup: parsePveBoolean(getPropertyStringValue(value, 'backup')),
+      cloneOf,
+    }),
   };
 }
 

@@ -4,6 +4,7 @@ import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
+import { pluginsWithSnapshots } from '../../../gates/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
@@ -11,9 +12,6 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { snapshotSupportQuery } from '../clients/guest-snapshots.ts';
 import type { MachineToPatch } from '../machine.ts';
-
-/** These storages can snapshot every volume, which saves asking for each guest. */
-const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
 
 /** If Proxmox VE gives no answer, the snapshot is tried. A guest whose snapshot fails is not patched either. */
 export async function findSnapshotObstacle(

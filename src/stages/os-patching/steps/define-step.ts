@@ -78,7 +78,7 @@ function assertSettingsDecided(step: MachineStep, context: RunContext): void {
 /** A turn may be paused after it has begun. Once the machine has changed, it is safer to complete the turn, but not on another guest. */
 function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   const state = context.state();
-  if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'restart'))) return;
+  if (!(isUpgradeStep(step) || isStepOfKind(step, 'snapshot', 'vzdump', 'restart'))) return;
   const replaced = explainReplacedGuest(step, context.getClusterState().guests);
   if (replaced !== undefined) throw createMachineGonePause(step.node, replaced, replacedGuestAdvice);
   if (hasMachineChanged(step.node, state)) return;

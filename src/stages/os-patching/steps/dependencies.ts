@@ -43,6 +43,18 @@ export async function readDependenciesDisruptedByRollback(
   ];
 }
 
+/** Returns the services that would be unavailable while the machine does not run. */
+export async function readDependenciesDisruptedByOutage(
+  step: MachineStep,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const isNameServer = isDnsServer({ ports: getListRecordedBeforePatching(step, 'ports', context) ?? [] });
+  return [
+    ...(await readDependenciesDisruptedByRollback(step, context)),
+    ...(isNameServer ? [await readAlternativeDnsServers(getListRecordedBeforePatching(step, 'addresses', context) ?? [], context)] : []),
+  ];
+}
+
 /**
  * Returns the services that would be disrupted by restarting the machine now.
  *
@@ -53,11 +65,7 @@ export async function readDependenciesDisruptedByRestart(
   start: string,
   context: RunContext,
 ): Promise<readonly QueryResult<MachineDependency>[]> {
-  const isNameServer = isDnsServer({ ports: getListRecordedBeforePatching(step, 'ports', context) ?? [] });
-  const dependencies = [
-    ...(await readDependenciesDisruptedByRollback(step, context)),
-    ...(isNameServer ? [await readAlternativeDnsServers(getListRecordedBeforePatching(step, 'addresses', context) ?? [], context)] : []),
-  ];
+  const dependencies = await readDependenciesDisruptedByOutage(step, context);
   if (assessMachineDowntime(dependencies).kind === 'proceed') return dependencies;
   // If the boot ID has changed, the machine was already restarted by its node or by an earlier attempt, so this step will not disrupt
   // anything.

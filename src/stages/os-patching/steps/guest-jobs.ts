@@ -73,7 +73,7 @@ export async function readDependenciesOfRunningGuest(
   return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
 }
 
-async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
+export async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
   const job = await readSystemdJobState(hostShell, unit);

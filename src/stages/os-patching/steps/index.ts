@@ -11,6 +11,8 @@ import { restartMachineHandler } from './restart.ts';
 import { runUpdateCommandHandler } from './update-command.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
+import { backUpGuestHandler } from '../backup/backup-step.ts';
+import { deleteEarlierBackupsHandler } from '../backup/earlier-backups.ts';
 import { withPartialUpgradeResult } from './partial-upgrade.ts';
 
 const nonAptHandlers = Object.fromEntries(
@@ -24,6 +26,7 @@ const sharedHandlers = {
   refresh: refreshMachinePackageListsHandler,
   fetch: withPoolCheck(downloadMachinePackagesHandler),
   snapshot: withPoolCheck(takeSnapshotHandler),
+  vzdump: backUpGuestHandler,
   upgrade: withPartialUpgradeResult(withPoolCheck(upgradeMachineHandler)),
   'update-app': withPoolCheck(runUpdateCommandHandler),
   agent: installGuestAgentHandler,
@@ -34,6 +37,7 @@ const sharedHandlers = {
   'roll-back': rollBackGuestHandler,
   start: startAfterRollbackHandler,
   'drop-snapshot': deleteSnapshotHandler,
+  'drop-backup': deleteEarlierBackupsHandler,
   ...nonAptHandlers,
 };
 

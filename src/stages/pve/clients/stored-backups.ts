@@ -1,9 +1,16 @@
 /** Lists the backups on a storage. Source: API2/Storage/Content.pm in pve-storage, and `list_volumes` in its Plugin.pm and PBSPlugin.pm. */
 import { z } from 'zod';
-import { lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../../clients/core/lenient-json.ts';
+import {
+  lenientBooleanSchema,
+  lenientNumberSchema,
+  lenientStringSchema,
+  jsonQuery,
+  optionalJsonField,
+} from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import type { Query } from '../../../clients/core/query.ts';
-import type { StoredBackup } from '../../../model/guests/backup.ts';
+import type { BackupVolume, StoredBackup } from '../../../model/guests/backup.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 const volumeSchema = z.object({
   volid: z.string(),
@@ -11,6 +18,8 @@ const volumeSchema = z.object({
   vmid: optionalJsonField(lenientNumberSchema),
   ctime: optionalJsonField(lenientNumberSchema),
   size: optionalJsonField(lenientNumberSchema),
+  notes: optionalJsonField(lenientStringSchema),
+  protected: optionalJsonField(lenientBooleanSchema),
   verification: optionalJsonField(z.object({ state: optionalJsonField(lenientStringSchema) })),
 });
 
@@ -23,6 +32,17 @@ export function storedBackupsQuery(node: string, storage: string): Query<readonl
   const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
   return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup'] }, z.array(volumeSchema), (volumes) =>
     volumes.flatMap(toBackup),
+  );
+}
+
+/** Lists one guest's complete backups on a storage. It must run on the node, like `storedBackupsQuery`. */
+export function guestBackupsQuery(node: string, storage: string, vmid: number): Query<readonly BackupVolume[]> {
+  const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
+  return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup', '--vmid', `${vmid}`] }, z.array(volumeSchema), (rows) =>
+    rows.flatMap((row) => {
+      const details = { volume: row.volid, isProtected: row.protected === true, ...omitUndefined({ bytes: row.size, notes: row.notes }) };
+      return row.vmid === vmid ? toBackup(row).map((backup) => ({ ...backup, ...details })) : [];
+    }),
   );
 }
 

@@ -1,0 +1,130 @@
+/** Decides about the backup that a guest gets instead of a snapshot: what it holds, whether it fits, and which earlier ones may go. */
+import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
+import type { Config } from '../config/schema.ts';
+import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
+import type { BackupVolume } from '../model/guests/backup.ts';
+import type { GuestConfig, GuestFacts, GuestKind, GuestVolume } from '../model/guests/guest.ts';
+import type { SkipReason } from '../model/plan/plan.ts';
+import type { PlannedBackup } from '../model/plan/step.ts';
+import { knownValue } from '../model/query-result.ts';
+import { formatBytes } from '../model/text/format.ts';
+import { createBackupChecker } from './backups.ts';
+
+/** These storages can snapshot every volume. */
+export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
+
+/** Source: `mountpoint_backup_enabled` in PVE::LXC::Config, and `get_backup_volumes` in PVE::QemuConfig. */
+function isInBackup(kind: GuestKind, { key, use, backup }: GuestVolume): boolean {
+  return kind === 'qemu' ? backup !== false : key === 'rootfs' || (use === 'disk' && backup === true);
+}
+
+function listDataVolumes({ volumes }: GuestConfig): readonly GuestVolume[] {
+  return volumes.filter(({ key, use }) => (use === 'disk' || use === 'bind-mount') && !key.startsWith('unused'));
+}
+
+/**
+ * Predicts what `vzdump --mode snapshot` does. It never stops a VM. It freezes a container to snapshot several volumes together, and falls
+ * back to its mode `suspend` if one of them has no snapshots. Source: `prepare` in PVE::VZDump::LXC.
+ */
+export function predictBackup(
+  { kind, node }: Pick<GuestFacts, 'kind' | 'node'>,
+  config: GuestConfig,
+  storage: string,
+  storages: readonly StorageFacts[],
+): PlannedBackup {
+  const volumes = listDataVolumes(config);
+  const included = volumes.filter((volume) => isInBackup(kind, volume));
+  const leftOut = [
+    ...volumes
+      .filter((volume) => !included.includes(volume))
+      .map(({ key, use, volume }) => `${key} (${use === 'bind-mount' ? volume : kind === 'qemu' ? 'backup=0' : 'no backup=1'})`),
+    ...(config.mapped ?? []).filter((device) => device.kind === 'dir').map(({ key, mapping }) => `${key} (${mapping})`),
+    ...(config.needs ?? []).filter(({ key, path }) => key === 'lxc.mount.entry' && !path.startsWith('/dev/')).map(({ path }) => path),
+  ];
+  const hasSnapshots = (volume: GuestVolume) =>
+    storages.some(
+      (row) => row.node === node && row.storage === volume.storage && [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(row.plugin),
+    );
+  if (kind === 'qemu') return { storage, leftOut };
+  if (!included.every(hasSnapshots)) return { storage, leftOut, freeze: 'copy' };
+  return included.length > 1 ? { storage, leftOut, freeze: 'moment' } : { storage, leftOut };
+}
+
+/** Returns why the node cannot write backups to the storage, whatever their size. */
+export function findUnusableBackupStorage(storage: string, node: string, row: StorageFacts | undefined): SkipReason | undefined {
+  const remedy = 'name another storage in the setting backup';
+  if (row === undefined) return { why: `${node} has no storage ${storage} for its backup`, remedy };
+  if (!row.content.includes('backup')) return { why: `storage ${storage} does not accept backups`, remedy };
+  if (row.available) return undefined;
+  return { why: `its backup storage ${storage} is offline on ${node}`, remedy: `make storage ${storage} available on ${node}` };
+}
+
+/** Returns whether even an uncompressed copy of full disks would fit, so that the sizes of earlier backups do not matter. */
+export function hasAmpleBackupSpace({ capacity }: StorageFacts, config: GuestConfig, reserveBytes: number): boolean {
+  const sizes = listDataVolumes(config).flatMap(({ use, bytes = Number.POSITIVE_INFINITY }) => (use === 'disk' ? bytes : []));
+  return capacity === undefined || capacity.freeBytes >= sizes.reduce((sum, bytes) => sum + bytes, reserveBytes);
+}
+
+/**
+ * The next backup is expected to be as large as the guest's last one. Proxmox Backup Server stores only what has changed, but lists the
+ * full size. If a storage reports no size, vzdump finds out, and removes its archive if that does not fit.
+ */
+export function findBackupSpaceShortage(
+  { node, storage, plugin, capacity }: StorageFacts,
+  existing: readonly BackupVolume[],
+  reserveBytes: number,
+): SkipReason | undefined {
+  const neededBytes = reserveBytes + (plugin === 'pbs' ? 0 : (findNewest(existing)?.bytes ?? 0));
+  if (capacity === undefined || capacity.freeBytes >= Math.max(neededBytes, 1)) return undefined;
+  return {
+    why: `storage ${storage} on ${node} has ${formatBytes(capacity.freeBytes)} free, and the guest's backup needs ${formatBytes(neededBytes)}`,
+    remedy: `free space on storage ${storage}, or name another storage in the setting backup`,
+  };
+}
+
+export function findNewest(backups: readonly BackupVolume[]): BackupVolume | undefined {
+  return [...backups].sort((a, b) => a.atMs - b.atMs).at(-1);
+}
+
+/** The clocks of two nodes may differ this much. A backup from further in the future has an unknown age. */
+const maxClockLeadMs = 5 * 60_000;
+
+/** Returns the guest's newest backup if it is younger than `backups.newest`, or than a day if that is not set. */
+export function findRecentBackup(
+  guest: GuestFacts,
+  existing: readonly BackupVolume[],
+  { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
+  config: Pick<Config, 'backups'>,
+): BackupVolume | undefined {
+  const newest = findNewest(existing.filter(({ kind, atMs }) => kind === guest.kind && atMs <= takenAtMs + maxClockLeadMs));
+  if (newest === undefined) return undefined;
+  const backupListings = [{ storage: '', backups: knownValue([newest]) }];
+  const limit = getMaxBackupAgeMs(config) === undefined ? { backups: { newest: '24h' } } : config;
+  // The checker passes every guest that it takes for stopped.
+  const running: GuestFacts = { ...guest, status: knownValue({ kind: 'running' }) };
+  return createBackupChecker({ nodes, takenAtMs, backupListings }, limit)(running).kind === 'ok' ? newest : undefined;
+}
+
+/** What a run's journal says about the backup of one guest. */
+export interface BackupUse {
+  readonly run: string;
+  /** The backup that the run relied on. It is missing if the run did not see the end of its backup. */
+  readonly volume?: string;
+  /** True if the run changed the guest, and the guest then failed or was not verified. */
+  readonly isStillNeeded: boolean;
+}
+
+export type EarlierBackupVerdict = { readonly kind: 'delete' } | { readonly kind: 'keep'; readonly why: string };
+
+/**
+ * Decides about a backup whose notes say that this run made it. Notes can be copied, and another cluster may share the storage, so the
+ * run's journal must confirm them.
+ *
+ * @param uses - The guest's backups in that run and all later ones, or `undefined` if one of their journals cannot be read.
+ */
+export function judgeEarlierBackup(volume: string, madeBy: string, uses: readonly BackupUse[] | undefined): EarlierBackupVerdict {
+  if (uses?.some((use) => use.run === madeBy && (use.volume ?? volume) === volume) !== true)
+    return { kind: 'keep', why: `the journals on this node do not confirm that it is no longer needed` };
+  const failed = uses.find((use) => use.volume === volume && use.isStillNeeded);
+  return failed === undefined ? { kind: 'delete' } : { kind: 'keep', why: `the guest's update in run ${failed.run} did not succeed` };
+}

@@ -1,0 +1,50 @@
+/** Reads from a guest's steps what protects it during its update: a snapshot, a backup, or nothing. */
+import { formatShortList } from '../text/format.ts';
+import type { MachinePlan } from './plan.ts';
+import { getStepKindWithoutStage, type PlannedBackup } from './step.ts';
+
+type Turn = Pick<MachinePlan, 'steps'>;
+
+export function takesSnapshot({ steps }: Turn): boolean {
+  return steps.some(({ kind }) => getStepKindWithoutStage(kind) === 'snapshot');
+}
+
+export function findPlannedBackup({ steps }: Turn): PlannedBackup | undefined {
+  return steps.find(({ backup }) => backup !== undefined)?.backup;
+}
+
+/** Returns why the guest goes without the snapshot that its settings ask for. */
+export function findReasonForNoSnapshot({ steps }: Turn): string | undefined {
+  return steps.find(({ withoutSnapshot }) => withoutSnapshot !== undefined)?.withoutSnapshot;
+}
+
+const freezeTexts: Readonly<Record<NonNullable<PlannedBackup['freeze']>, string>> = {
+  moment: 'the backup freezes it for a moment, to snapshot its volumes together',
+  copy: 'the backup freezes it while the last changes are copied, because its volumes have no snapshots',
+};
+
+export function describePlannedBackup({ storage, leftOut, freeze }: PlannedBackup): readonly string[] {
+  return [
+    `backup to ${storage} first, unless it has a recent one there`,
+    ...(leftOut.length === 0 ? [] : [`not in the backup: ${formatShortList(leftOut)}`]),
+    ...(freeze === undefined ? [] : [freezeTexts[freeze]]),
+  ];
+}
+
+export function describeProtection(turn: Turn): readonly string[] {
+  if (takesSnapshot(turn)) return ['snapshot first'];
+  const [why, backup] = [findReasonForNoSnapshot(turn), findPlannedBackup(turn)];
+  return [...(why === undefined ? [] : [`no snapshot: ${why}`]), ...(backup === undefined ? [] : describePlannedBackup(backup))];
+}
+
+/** Describes how the second turn protects its guest less than the first. A turn that installs nothing needs no protection. */
+export function listLostProtections(before: Turn, after: Turn): readonly string[] {
+  if (takesSnapshot(after) || !after.steps.some(({ kind }) => /(upgrade|update-app)$/.test(kind))) return [];
+  const [old, backup] = [findPlannedBackup(before), findPlannedBackup(after)];
+  const leftOut = old === undefined ? [] : (backup?.leftOut ?? []).filter((volume) => !old.leftOut.includes(volume));
+  return [
+    ...(takesSnapshot(before) ? ['no longer gets a snapshot'] : []),
+    ...(old !== undefined && backup === undefined ? ['no longer gets a backup'] : []),
+    ...(leftOut.length === 0 ? [] : [`its backup now leaves out ${leftOut.join(', ')}`]),
+  ];
+}

@@ -1,0 +1,122 @@
+/** Waits for the tasks that keep a backup from starting, and removes what this run's own vzdump has left behind. */
+import { runCommandOrThrow } from '../../../clients/core/command.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
+import { didCommandFailBeforeTouchingGuest, guestUnlockCommand } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { confirmStepNotHalted } from '../../../engine/safety/step-permission.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import type { TaskFacts } from '../../../model/cluster/task.ts';
+import { formatUnlockCommand } from '../../../model/guests/guest.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
+import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
+import { hasLostRaceForNode } from '../clients/vzdump.ts';
+import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../rollback/snapshot-repair.ts';
+import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../steps/define-step.ts';
+import { readGuestJob } from '../steps/guest-jobs.ts';
+import { createBackupFailure } from './backup-facts.ts';
+
+/** A node runs one vzdump at a time, and a job for several guests names none of them. */
+async function findCompetingTask(node: string, vmid: number, context: RunContext): Promise<TaskFacts | undefined> {
+  const tasks = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery));
+  return tasks.find((task) => task.id === `${vmid}` || (task.type === 'vzdump' && task.node === node));
+}
+
+/** The cluster's task list may show a task a few seconds after its lock. */
+const taskListDelayMs = 30_000;
+
+/**
+ * Waits here instead of in vzdump, where neither a request to pause nor the end of the window could stop the backup from starting.
+ *
+ * @returns True if it had to wait.
+ * @throws PauseError if the task does not end, or the guest has a lock that no task holds.
+ */
+export function waitForOtherTasks(step: MachineStep, context: RunContext): Promise<boolean> {
+  let hasWaited = false;
+  const giveUp = (why: string, remedy: string) => (): never => {
+    throw createBackupFailure(step, 'was not started', { why, remedy });
+  };
+  const poll = async (): Promise<PollResult<boolean>> => {
+    await confirmStepNotHalted(step.id, context);
+    await refreshMachineConnectionTarget(step, context);
+    const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+    const { name: node } = hostShell.host;
+    const task = await findCompetingTask(node, guest.vmid, context);
+    const { lock } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
+    if (task === undefined && lock === undefined) return { value: hasWaited };
+    hasWaited = true;
+    if (task === undefined) {
+      const remedy = `make sure that no task is running for it, then on ${node}: ${formatUnlockCommand(guest)}`;
+      return { waitingFor: 'its lock to go', timeoutMs: taskListDelayMs, onTimeout: giveUp(`the guest is locked (${lock})`, remedy) };
+    }
+    const what = `${task.type === 'vzdump' ? 'another backup' : `task ${task.type}`} on ${task.node}`;
+    return { waitingFor: `${what} to finish`, onTimeout: giveUp(`${what} is still running`, 'wait for the task to finish') };
+  };
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.drain);
+  const notice = { subject: step.node, afterMs: 60_000, cleared: 'that task has finished' };
+  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 10_000, maxPollMs: 30_000, notice, poll }, context);
+}
+
+/** vzdump gives this name to a container's temporary snapshot. */
+const temporarySnapshot = 'vzdump';
+
+/**
+ * vzdump leaves its lock if it is killed, or if its node has no quorum when it ends. After a power failure, Proxmox VE removes the lock
+ * `backup` at boot, but neither the temporary snapshot nor its lock.
+ *
+ * @returns `undefined` if nothing of this run is left.
+ */
+export async function removeBackupLeftovers(
+  step: MachineStep,
+  job: SystemdJobState,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  if (job.kind === 'failed' && (hasLostRaceForNode(job.log) || didCommandFailBeforeTouchingGuest(job.log))) return undefined;
+  if (job.kind === 'absent' && !(await hasNodeRebootedDuringStep(step, context))) return undefined;
+  const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+  const { name: node } = hostShell.host;
+  const readLeftovers = async () => {
+    const { lock, unfinished } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
+    if (lock === 'backup' && job.kind !== 'absent') return 'lock';
+    if (unfinished.some(({ name }) => name === temporarySnapshot)) return 'unfinished-snapshot';
+    const mayHaveSnapshot = guest.kind === 'lxc' && lock === undefined && job.kind !== 'succeeded';
+    return mayHaveSnapshot && (await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(temporarySnapshot) ? 'snapshot' : undefined;
+  };
+  if ((await readLeftovers()) === undefined) return undefined;
+  const task = await findCompetingTask(node, guest.vmid, context);
+  if (task !== undefined) return { yes: false, evidence: `task ${task.type} is running on ${task.node}, and may be using the guest` };
+  const tool = await readGuestJob(step, context);
+  const isRepairing = { yes: false, evidence: `${node} is cleaning up after the backup` } as const;
+  if (tool.job.kind === 'working') return isRepairing;
+  // They are read again, because they may have belonged to a task that has just ended.
+  switch (await readLeftovers()) {
+    case undefined:
+      return undefined;
+    case 'lock': {
+      await runCommandOrThrow(hostShell, guestUnlockCommand(guest));
+      const headline = `its backup on ${node} has left the guest locked (backup); removed the stale lock`;
+      await context.record({ type: 'warned', subject: step.node, headline, advice: '' });
+      return isRepairing;
+    }
+    case 'unfinished-snapshot': {
+      const leftovers = await readSnapshotLeftovers(tool, temporarySnapshot, 'create');
+      return repairSnapshotLeftovers(step, tool, temporarySnapshot, leftovers, context);
+    }
+    case 'snapshot':
+      // The guest's next backup removes a snapshot that cannot be deleted now.
+      if (tool.job.kind === 'failed') return undefined;
+      await startSystemdJob(hostShell, tool.unit, deleteSnapshotArgv(guest, temporarySnapshot));
+      return isRepairing;
+  }
+}
+
+/** Only a reboot removes the unit of a backup that has started. */
+async function hasNodeRebootedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
+  const { hostShell } = getShellOnNodeHostingGuest(step, context);
+  return getStepRecoveryData(context.state(), step.id)?.['boot'] !== (await runQuery(hostShell, bootIdAndPid1StartTimeQuery));
+}

@@ -1,0 +1,139 @@
+/**
+ * Makes sure that a guest has a recent backup before its first change. vzdump runs as a systemd unit on the guest's node, so it finishes and
+ * releases its lock even if proxroll is interrupted.
+ */
+import { runQuery } from '../../../clients/core/query.ts';
+import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
+import { backupUnitName } from '../../../clients/linux/unit-names.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import {
+  StepNotStartedError,
+  UnreadableStateError,
+  unwrapQueryResultOrThrow,
+  wrapQueryErrorAsStepNotStarted,
+} from '../../../engine/steps/transient-errors.ts';
+import {
+  findBackupSpaceShortage,
+  findNewest,
+  findRecentBackup,
+  findUnusableBackupStorage,
+  predictBackup,
+} from '../../../gates/guest-backup.ts';
+import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
+import type { BackupVolume } from '../../../model/guests/backup.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { mib } from '../../../model/text/format.ts';
+import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
+import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
+import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
+import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
+import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
+import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
+
+export const backUpGuestHandler = defineMachineStep(
+  // One limit is for another backup on the node, and one for this backup.
+  { deadlineKeys: ['drain', 'drain'], attempts: 'other', usuallyS: 120, work: 'settings of the cluster', awaited: 'the backup to finish' },
+  {
+    remember: async (step, context) => {
+      const { hostShell } = getShellOnNodeHostingGuest(step, context);
+      return { node: hostShell.host.name, boot: await runQuery(hostShell, bootIdAndPid1StartTimeQuery) };
+    },
+    dependencies: (step, _memo, context) => readDependenciesDisruptedByOutage(step, context),
+    run: async (step, _memo, context) => {
+      if (!(await wrapQueryErrorAsStepNotStarted(prepareBackup(step, context)))) return;
+      const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
+      const { run } = context.state();
+      await startSystemdJob(hostShell, backupUnitName(guest.vmid, run), vzdumpArgv(guest.vmid, getPlannedBackup(step).storage, run));
+    },
+    probe: (step, _memo, context) => probeBackup(step, context),
+    onTimeout: createPauseOnTimeoutHandler(
+      'protect.failed',
+      (node) => `the backup of ${node} did not finish in time, so the guest was not patched`,
+      (_node, retry) => `wait for the backup or stop its task in Proxmox VE, then: ${retry}`,
+    ),
+  },
+);
+
+interface GuestOnNode {
+  readonly guest: GuestFacts;
+  readonly storages: readonly StorageFacts[];
+}
+
+/** The guest may have been moved or reconfigured since the cluster was last read. */
+async function readGuest(step: MachineStep, context: RunContext): Promise<GuestOnNode> {
+  const { guests, storages } = await readGuestAndHaState(getLocalShell(context), context.runtime.ports.clock.now());
+  const guest = unwrapQueryResultOrThrow(guests).find(({ vmid }) => vmid === step.guest?.vmid);
+  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  return { guest, storages: unwrapQueryResultOrThrow(storages) };
+}
+
+function findRecent(guest: GuestFacts, existing: readonly BackupVolume[], context: RunContext): BackupVolume | undefined {
+  const { config, ports } = context.runtime;
+  return findRecentBackup(guest, existing, { nodes: context.getClusterState().nodes, takenAtMs: ports.clock.now() }, config);
+}
+
+/** Returns true once vzdump may start, and false if it has already been started or the guest has a recent backup. */
+async function prepareBackup(step: MachineStep, context: RunContext): Promise<boolean> {
+  const { hostShell, guest: ref } = getShellOnNodeHostingGuest(step, context);
+  if ((await readSystemdJobState(hostShell, backupUnitName(ref.vmid, context.state().run))).kind !== 'absent') return false;
+  const existing = await listGuestBackups(step, context);
+  const current = await readGuest(step, context);
+  if (findRecent(current.guest, existing, context) !== undefined) return false;
+  const obstacle = findObstacle(step, current, existing, context);
+  if (obstacle !== undefined) throw createBackupFailure(step, 'was not started', obstacle);
+  // The other task may have backed the guest up, moved it or filled the storage, so the attempt begins again.
+  if (await waitForOtherTasks(step, context)) throw new StepNotStartedError('another task has delayed the backup');
+  await confirmStepAllowed(step, context);
+  return true;
+}
+
+function findObstacle(
+  step: MachineStep,
+  { guest, storages }: GuestOnNode,
+  existing: readonly BackupVolume[],
+  { runtime: { config } }: RunContext,
+): SkipReason | undefined {
+  const planned = getPlannedBackup(step);
+  const { leftOut, freeze } = predictBackup(guest, unwrapQueryResultOrThrow(guest.config), planned.storage, storages);
+  const unplanned = leftOut.filter((volume) => !planned.leftOut.includes(volume));
+  const remedy = 'check the new plan with proxroll plan';
+  if (unplanned.length > 0) return { why: `it would leave out ${unplanned.join(', ')}, which the plan did not say`, remedy };
+  if (freeze === 'copy' && planned.freeze !== 'copy') return { why: 'it would freeze the guest, which the plan did not say', remedy };
+  const row = storages.find(({ node, storage }) => node === guest.node && storage === planned.storage);
+  // The listing has just succeeded, whereas the node's report may be from before the storage's server was back.
+  return (
+    findUnusableBackupStorage(planned.storage, guest.node, row && { ...row, available: true }) ??
+    (row?.available === true ? findBackupSpaceShortage(row, existing, config.limits.pool_free_mib * mib) : undefined)
+  );
+}
+
+/** vzdump also succeeds without doing anything, so only a volume in the storage's list counts. */
+async function probeBackup(step: MachineStep, context: RunContext): Promise<StepProbeResult> {
+  const { hostShell, guest: ref } = getShellOnNodeHostingGuest(step, context);
+  const { run } = context.state();
+  const unit = backupUnitName(ref.vmid, run);
+  const job = await pollSystemdJob(hostShell, unit, context);
+  if (job.kind === 'working') return { yes: false, evidence: `vzdump is still running on ${hostShell.host.name}` };
+  // The unit stays until then, because it is the proof that a lock is this run's.
+  const repair = await removeBackupLeftovers(step, job, context);
+  if (repair !== undefined) return repair;
+  if (job.kind === 'failed') {
+    await removeSystemdJob(hostShell, unit, job.kind);
+    if (hasLostRaceForNode(job.log)) return { yes: false, evidence: 'another backup started first', again: true, hadNoEffect: true };
+    const why = findBackupFailureCause(job.log) ?? job.cause;
+    throw createBackupFailure(step, 'failed', { why, remedy: "check the guest's task log in Proxmox VE" });
+  }
+  const existing = await listGuestBackups(step, context);
+  const made = job.kind === 'succeeded' ? findNewest(existing.filter((backup) => findRunInBackupNotes(backup) === run)) : undefined;
+  const backup = findRecent((await readGuest(step, context)).guest, existing, context) ?? made;
+  if (job.kind === 'succeeded') await removeSystemdJob(hostShell, unit, job.kind);
+  if (backup !== undefined) return { yes: true, detail: backup.volume };
+  const evidence = `storage ${getPlannedBackup(step).storage} lists no new backup of the guest`;
+  if (job.kind === 'absent') return { yes: false, evidence, again: true };
+  throw createBackupFailure(step, 'is missing', { why: evidence, remedy: "check the guest's task log in Proxmox VE" });
+}

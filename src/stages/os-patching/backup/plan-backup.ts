@@ -1,0 +1,47 @@
+/** Plans a guest's backup, or keeps the guest out of the plan if its storage cannot take one. */
+import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import type { Runtime } from '../../../engine/runtime.ts';
+import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/dependencies.ts';
+import {
+  findBackupSpaceShortage,
+  findRecentBackup,
+  findUnusableBackupStorage,
+  hasAmpleBackupSpace,
+  predictBackup,
+} from '../../../gates/guest-backup.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import type { PlannedBackup } from '../../../model/plan/step.ts';
+import { mib } from '../../../model/text/format.ts';
+import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
+
+/** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
+export async function planBackup(
+  guest: GuestFacts,
+  identity: MachineIdentity,
+  storage: string,
+  cluster: ClusterState,
+  { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<PlannedBackup | SkipReason> {
+  const { node, vmid } = guest;
+  const unreadable = (why: string): SkipReason => ({ why: `cannot plan its backup: ${why}`, remedy: `on ${node}: pvesm status` });
+  if (!cluster.storages.known) return unreadable(cluster.storages.why);
+  if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
+  const row = cluster.storages.value.find((candidate) => candidate.node === node && candidate.storage === storage);
+  const unusable = findUnusableBackupStorage(storage, node, row);
+  if (unusable !== undefined) return unusable;
+  // The backup freezes the file system that it writes to, and could not be read once the guest is broken.
+  if (listStoragesServedByMachine(identity, cluster).includes(storage))
+    return { why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in the setting backup' };
+  const backup = predictBackup(guest, guest.config.value, storage, cluster.storages.value);
+  const reserveBytes = config.limits.pool_free_mib * mib;
+  // A listing takes a second, and may spin up a disk.
+  if (row === undefined || hasAmpleBackupSpace(row, guest.config.value, reserveBytes)) return backup;
+  const host = buildNodeConnectionTarget(cluster.nodes.find(({ name }) => name === node) ?? { name: node }, cluster.ownNode);
+  const existing = await tryQuery({ shell, host }, guestBackupsQuery(node, storage, vmid));
+  if (!existing.known) return unreadable(existing.why);
+  if (findRecentBackup(guest, existing.value, cluster, config) !== undefined) return backup;
+  return findBackupSpaceShortage(row, existing.value, reserveBytes) ?? backup;
+}

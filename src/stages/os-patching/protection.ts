@@ -1,0 +1,34 @@
+/** Decides once, while planning, whether a guest gets a snapshot, a backup or neither before its software changes. */
+import type { Runtime } from '../../engine/runtime.ts';
+import type { MachineIdentity } from '../../gates/dependencies.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import type { PlannedBackup } from '../../model/plan/step.ts';
+import { planBackup } from './backup/plan-backup.ts';
+import type { MachineToPatch } from './machine.ts';
+import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
+
+export interface Protection {
+  readonly snapshot: boolean;
+  /** Why the guest goes without the snapshot that its settings ask for. */
+  readonly withoutSnapshot?: string;
+  readonly backup?: PlannedBackup;
+}
+
+/** Returns the reason to skip the guest if it cannot have the protection that its settings require. */
+export async function chooseProtection(
+  machine: MachineToPatch,
+  identity: MachineIdentity,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+): Promise<Protection | SkipReason> {
+  const { guest, settings } = machine;
+  if (guest === undefined) return { snapshot: false };
+  const obstacle = await findSnapshotObstacle(machine, cluster, runtime);
+  if (settings.snapshot !== false && obstacle === undefined) return { snapshot: true };
+  const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
+  if (typeof settings.backup !== 'string') return obstacle === undefined || settings.snapshot === 'if-possible' ? unprotected : obstacle;
+  const backup = await planBackup(guest, identity, settings.backup, cluster, runtime);
+  return 'why' in backup ? backup : { ...unprotected, backup };
+}

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseGuestConfig } from '../../src/clients/proxmox/guests/guest-config.ts';
+import {
+  findBackupSpaceShortage,
+  findRecentBackup,
+  findUnusableBackupStorage,
+  hasAmpleBackupSpace,
+  judgeEarlierBackup,
+  predictBackup,
+  type BackupUse,
+} from '../../src/gates/guest-backup.ts';
+import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
+import type { BackupVolume } from '../../src/model/guests/backup.ts';
+import type { GuestKind } from '../../src/model/guests/guest.ts';
+import { gib } from '../../src/model/text/format.ts';
+import { guest, node } from '../builders.ts';
+
+const row = (storage: string, plugin: string, more: Partial<StorageFacts> = {}): StorageFacts => ({
+  ...{ node: 'pve1', storage, plugin, shared: false, available: true, content: ['backup'] },
+  ...more,
+});
+const withFree = (freeGib: number, plugin = 'dir') => row('usb', plugin, { capacity: { totalBytes: 99 * gib, freeBytes: freeGib * gib } });
+const storages = [row('zfs', 'zfspool'), row('nfs', 'nfs'), row('btrfs', 'btrfs'), row('nfs', 'zfspool', { node: 'pve2' })];
+const root = 'rootfs: zfs:subvol-101-disk-0,size=8G';
+
+const predictions: readonly (readonly [string, GuestKind, readonly string[], object])[] = [
+  ['a bind mount is left out, even with backup=1', 'lxc', [root, 'mp0: /srv,mp=/a,backup=1'], { leftOut: ['mp0 (/srv)'] }],
+  ['a mount point needs backup=1', 'lxc', [root, 'mp0: nfs:101/a.raw,mp=/a'], { leftOut: ['mp0 (no backup=1)'] }],
+  ['a raw mount entry is left out', 'lxc', [root, 'lxc.mount.entry: /srv/a a none bind 0 0'], { leftOut: ['/srv/a'] }],
+  ['a device is no data', 'lxc', [root, 'lxc.mount.entry: /dev/dri dev/dri none bind 0 0'], { leftOut: [] }],
+  ['a detached volume does not count', 'lxc', [root, 'unused0: nfs:101/a.raw'], { leftOut: [] }],
+  ['two volumes freeze it for a moment', 'lxc', [root, 'mp0: btrfs:101/a.raw,mp=/a,backup=1'], { leftOut: [], freeze: 'moment' }],
+  ['a volume without snapshots freezes it', 'lxc', [root, 'mp0: nfs:101/a.raw,mp=/a,backup=1'], { leftOut: [], freeze: 'copy' }],
+  [
+    'a VM loses only disks with backup=0, and is never frozen',
+    'qemu',
+    ['scsi0: nfs:101/a.raw', 'scsi1: nfs:101/b.raw,backup=0', 'ide2: nfs:iso/a.iso,media=cdrom', 'virtiofs0: films'],
+    { leftOut: ['scsi1 (backup=0)', 'virtiofs0 (films)'] },
+  ],
+];
+for (const [title, kind, lines, expected] of predictions)
+  test(`prediction: ${title}`, () => {
+    assert.deepEqual(predictBackup({ kind, node: 'pve1' }, parseGuestConfig(kind, lines), 'usb', storages), {
+      storage: 'usb',
+      ...expected,
+    });
+  });
+
+test('refuses a storage that is missing, offline or not for backups', () => {
+  const explain = (found: StorageFacts | undefined) => findUnusableBackupStorage('usb', 'pve1', found)?.why;
+  assert.equal(explain(undefined), 'pve1 has no storage usb for its backup');
+  assert.equal(explain(row('usb', 'dir', { content: ['iso'] })), 'storage usb does not accept backups');
+  assert.equal(explain(row('usb', 'dir', { available: false })), 'its backup storage usb is offline on pve1');
+  assert.equal(explain(row('usb', 'dir')), undefined);
+});
+
+const takenAtMs = Date.UTC(2026, 11, 25);
+const backup = (hours: number, more: Partial<BackupVolume> = {}): BackupVolume => ({
+  ...{ vmid: 101, kind: 'qemu', atMs: takenAtMs - hours * 3_600_000, volume: `usb:${hours}h`, isProtected: false },
+  ...more,
+});
+
+test("needs room for the guest's last backup above the reserve", () => {
+  const existing = [backup(30, { bytes: 4 * gib }), backup(90, { bytes: 9 * gib })];
+  assert.equal(findBackupSpaceShortage(withFree(5), existing, gib), undefined);
+  assert.match(findBackupSpaceShortage(withFree(4), existing, gib)?.why ?? '', /^storage usb on pve1 has 4.* free, .* needs 5/);
+  assert.equal(findBackupSpaceShortage(withFree(1, 'pbs'), existing, gib), undefined);
+  assert.notEqual(findBackupSpaceShortage(withFree(0), [], 0), undefined);
+});
+
+test('space is ample only if disks of known size would fit whole', () => {
+  const config = parseGuestConfig('lxc', [root, 'mp0: /srv,mp=/a']);
+  assert.equal(hasAmpleBackupSpace(withFree(9), config, gib), true);
+  assert.equal(hasAmpleBackupSpace(withFree(8), config, gib), false);
+  assert.equal(hasAmpleBackupSpace(withFree(90), parseGuestConfig('lxc', ['rootfs: zfs:subvol-101-disk-0']), gib), false);
+});
+
+test('a backup is recent for a day, or as long as backups.newest says', () => {
+  const find = (existing: readonly BackupVolume[], newest = 'any', vm = guest(101)) =>
+    findRecentBackup(vm, existing, { nodes: [node('pve1')], takenAtMs }, { backups: { newest } })?.volume;
+  assert.equal(find([backup(24), backup(50)]), 'usb:24h');
+  assert.equal(find([backup(25)]), undefined);
+  assert.equal(find([backup(25)], '2d'), 'usb:25h');
+  assert.equal(find([backup(3)], '2h'), undefined);
+  assert.equal(find([backup(-1), backup(2, { kind: 'lxc' }), backup(3)]), 'usb:3h');
+  assert.equal(find([backup(3)], 'any', guest(101, { configFacts: { createdAtMs: takenAtMs } })), undefined);
+});
+
+test('deletes an earlier backup only if its journal confirms it and no failed update relied on it', () => {
+  const judge = (uses: readonly BackupUse[] | undefined) => judgeEarlierBackup('usb:a', 'first', uses).kind;
+  const made = { run: 'first', volume: 'usb:a', isStillNeeded: false };
+  assert.equal(judge([made]), 'delete');
+  assert.equal(judge([{ run: 'first', isStillNeeded: false }]), 'delete');
+  assert.equal(judge([made, { run: 'second', volume: 'usb:b', isStillNeeded: true }]), 'delete');
+  assert.equal(judge(undefined), 'keep');
+  assert.equal(judge([{ ...made, run: 'second' }]), 'keep');
+  assert.equal(judge([{ ...made, volume: 'usb:b' }]), 'keep');
+  assert.equal(judge([{ ...made, isStillNeeded: true }]), 'keep');
+  assert.equal(judge([made, { ...made, run: 'second', isStillNeeded: true }]), 'keep');
+});
