@@ -220,6 +220,29 @@ testTask('Update Pi-hole and Docker Compose', {
   },
 });
 
+testTask('Update Arch Linux and openSUSE', {
+  site: 'home-cluster',
+  async asWritten(start) {
+    const reader = start({ systems: { 118: { system: 'arch', updateCommand: { requestsReboot: true } }, 112: { system: 'suse' } } });
+    await reader.follow(1);
+    await reader.follow(2);
+    const { world } = reader;
+    assert.deepEqual(listUpdateCommands(world), ['ct 112 (proxy): recipe:opensuse', 'ct 118 (grafana): recipe:arch']);
+    assert.deepEqual(countSnapshotsTaken(world, 112, 118), [1, 1]);
+    assert.deepEqual([world.guest(112).interruptions.length, world.guest(118).interruptions.length], [0, 1]);
+  },
+  failures: {
+    async 'when the update breaks a check'(start) {
+      const updateCommand = { breaks: ['grafana-server.service'] };
+      const reader = start({ systems: { 118: { system: 'arch', updateCommand }, 112: { system: 'suse' } } });
+      await reader.follow(1);
+      const [result = ''] = await reader.follow(2, [6]);
+      assert.match(result, /grafana.*rolled back/);
+      assert.ok(isRunningService(reader.world, 118, 'grafana-server.service'), result);
+    },
+  },
+});
+
 // A fix in a Perl package counts as running only after a restart.
 const sshFix: readonly PackageSpec[] = [{ name: 'libnet-ssh-perl', from: '1.0-1', to: '1.0-2', changelog: ['CVE-2024-6387'] }];
 
