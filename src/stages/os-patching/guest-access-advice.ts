@@ -1,18 +1,21 @@
 /** Suggests how to give proxroll access to a guest or another machine in which it cannot run commands. */
-import type { GuestFacts } from '../../model/guests/guest.ts';
+import { formatUnlockCommand, type GuestFacts } from '../../model/guests/guest.ts';
 import type { ShellError, Host } from '../../ports/shell.ts';
 
 export function suggestGuestAccessFix(
-  guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
+  guest: Pick<GuestFacts, 'vmid' | 'node' | 'lock'> | undefined,
   { message, isSudoRefusal, kind }: Pick<ShellError, 'message'> & Partial<Pick<ShellError, 'isSudoRefusal' | 'kind'>>,
 ): string | undefined {
   if (isSudoRefusal === true) return 'on that machine, add a sudo rule that lets the SSH user run every command without a password';
   // The error for a refused host key or login has its own advice.
   if (kind === 'host-key' || kind === 'login') return undefined;
   if (guest === undefined) return 'start the machine if it is off; otherwise check its address in the configuration';
-  const { vmid, node } = guest;
+  const { vmid, node, lock } = guest;
+  // Proxmox VE refuses to change the configuration of a locked guest.
+  const unlock =
+    lock === undefined ? '' : `make sure that no task is using it, then on ${node}: ${formatUnlockCommand({ kind: 'qemu', vmid })}; `;
   if (/No QEMU guest agent configured/.test(message))
-    return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
+    return `${unlock}on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
   if (/guest agent is not running/.test(message)) return 'in the VM: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
   // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
   if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; enabling guest-exec is not enough if SELinux is enforcing`;
