@@ -48,6 +48,8 @@ for (const [seed, obstacle] of [
   [87000148, 'corosync links that the UniFi controller does not list'],
   [87000223, 'a canary that serves a storage'],
   [87000239, 'a guest without a backup while the backup storage is unavailable'],
+  [87000408, 'a locked VM without a guest agent'],
+  [87000771, 'an HA guest whose hook script only some nodes have'],
 ] as const)
   test(`advice works for ${obstacle}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);

@@ -27,7 +27,9 @@ export async function openSite(site: ChangedSite): Promise<SimulatedProgram> {
     const [name = '', ...args] = line.split(' ');
     const { exitCode, stderr } =
       name === 'proxroll'
-        ? await program.calls(args, { prompt: () => Promise.resolve('y') }).then(({ exit, err }) => ({ exitCode: exit, stderr: err }))
+        ? await program
+            .calls(args, { prompt: () => Promise.resolve('y') })
+            .then(({ exit, out, err }) => ({ exitCode: exit, stderr: `${err}${out}` }))
         : await clock.drive(world.execute(world.node(host), [name, ...args]), 86_400_000);
     if (exitCode !== 0) throw new TypedCommandError(`\`${line}\` fails on ${host}: ${stderr.trim()}`);
     // A run continues in the service, also across the reboot of its own node.

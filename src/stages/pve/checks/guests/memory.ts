@@ -1,9 +1,10 @@
 /** Checks that the guests of each node will fit into the memory of the other nodes when that node is drained. */
 import { formatList, formatBytes } from '../../../../model/text/format.ts';
 import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
-import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { findReleaseHoldHint } from '../../placement/held-nodes.ts';
-import { formatGuestTitle } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { listHaTargetNodes } from '../../../../model/guests/ha-rules.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
@@ -12,6 +13,7 @@ import type { Config } from '../../../../config/schema.ts';
 import { planNodeEvacuation } from '../../plan/guest-moves.ts';
 import { planCheckedMoves, suggestHaScheduler, suggestMemorySettings, suggestShutdownsForMemory } from './memory-fixes.ts';
 import { getGuestPlacementForDrain } from './placement.ts';
+import { suggestPreparingTargets } from './unmovable/fixes.ts';
 import {
   buildReadFailureFinding,
   getSeverityOfDrainProblem,
@@ -85,7 +87,7 @@ function describeFailedPlan(
       subject: node,
       headline: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       evidence: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
-      advice: `fix the problem on ${sentTo}, or exclude that node with an HA rule`,
+      advice: adviseOnUnfitHaTarget(guests[0], sentTo, context),
     };
   if (sentTo !== undefined)
     return {
@@ -109,8 +111,23 @@ function describeFailedPlan(
 
 /** Lists the reasons, other than memory, why a guest cannot run on the target node that the HA manager would pick. */
 function listHaTargetObstacles(title: string | undefined, sentTo: string, { cluster, config }: PreflightContext): readonly string[] {
-  const guest = cluster.guests.known ? cluster.guests.value.find((candidate) => formatGuestTitle(candidate) === title) : undefined;
+  const guest = findGuestByTitle(title, cluster);
   return guest === undefined ? [] : findMigrationObstacles(guest, sentTo, cluster, getMigrationOptions(guest, cluster, config));
+}
+
+/** The advice covers every node that the HA manager may pick, because it would otherwise pick the next one with the same problem. */
+function adviseOnUnfitHaTarget(title: string | undefined, sentTo: string, context: PreflightContext): string {
+  const { cluster, config } = context;
+  const guest = findGuestByTitle(title, cluster);
+  const others = guest === undefined ? [] : listHaTargetNodes(guest, cluster).filter((name) => name !== sentTo);
+  const unfit = [sentTo, ...others.filter((name) => listHaTargetObstacles(title, name, context).length > 0)];
+  const repair =
+    guest && (suggestPreparingTargets(unfit, { guest, cluster, config }) ?? suggestPreparingTargets([sentTo], { guest, cluster, config }));
+  return `${repair ?? `fix the problem on ${sentTo}`}, or exclude ${formatList(unfit)} with an HA rule`;
+}
+
+function findGuestByTitle(title: string | undefined, { guests }: ClusterState): GuestFacts | undefined {
+  return guests.known ? guests.value.find((guest) => formatGuestTitle(guest) === title) : undefined;
 }
 
 function describeMemoryShortage(

@@ -9,7 +9,7 @@ import { maxSuggestedFixes, type SuggestedFix } from '../../../../../model/run/f
 import { formatList } from '../../../../../model/text/format.ts';
 import { listForbiddenHaTargets } from '../../../placement/forbidden-ha-targets.ts';
 import { canEvacuateWithPolicy } from '../../../placement/policy-feasibility.ts';
-import { placeGuests, type GuestPlacementResult } from '../../../placement/targets.ts';
+import { findMigrationObstacles, getMigrationOptions, placeGuests, type GuestPlacementResult } from '../../../placement/targets.ts';
 import type { PreflightContext } from '../../check-context.ts';
 import { suggestHoldingBackReboots } from '../held-reboots.ts';
 import { getGuestPlacementForDrain } from '../placement.ts';
@@ -54,6 +54,19 @@ export function suggestFixesForUnmovableGuests(guests: readonly GuestFacts[], co
   return [...first, ...moves.slice(0, maxSuggestedFixes - first.length - stay.length), ...stay];
 }
 
+/** Says what to change so that each of these nodes can run the guest. Returns `undefined` if no known change is enough. */
+export function suggestPreparingTargets(targets: readonly string[], facts: MigrationFacts): string | undefined {
+  const nodes = facts.cluster.nodes.filter(({ name }) => name === facts.guest.node || targets.includes(name));
+  const candidates = listManualChanges({ ...facts, cluster: { ...facts.cluster, nodes } }).filter(({ startsRun }) => startsRun !== true);
+  const changes = leaveOutNeedlessChanges(candidates, (some) => {
+    const { guest, cluster, config } = applyChanges(facts, some);
+    return targets.every(
+      (target) => findMigrationObstacles(guest, target, cluster, getMigrationOptions(guest, cluster, config)).length === 0,
+    );
+  });
+  return changes && describeActions([{ guest: facts.guest, changes }]).join(', and ');
+}
+
 /** @param policy The policy to give all the guests, or `undefined` to keep theirs. */
 function findFix(
   policy: Extract<GuestPolicy, 'restart' | 'migrate-with-disks'> | undefined,
@@ -81,7 +94,7 @@ function findFix(
 }
 
 /**
- * Finds changes that let the guest migrate, and of which none can be left out. The most costly are left out first.
+ * Finds changes that let the guest migrate, and of which none can be left out.
  *
  * @param context If it is given, the guest must also fit beside the others that leave its node.
  * @returns `undefined` if the guest cannot migrate even with all changes.
@@ -91,7 +104,15 @@ function findNeededChanges(facts: MigrationFacts, context: PreflightContext | un
     canMigrate(applyChanges(facts, changes)) &&
     (context === undefined || canAllBePlaced([{ guest: facts.guest, changes }], facts, context));
   if (areEnough([])) return [];
-  let needed = listManualChanges(facts);
+  return leaveOutNeedlessChanges(listManualChanges(facts), areEnough);
+}
+
+/** Returns `undefined` if not even all changes are enough. The most costly are left out first. */
+function leaveOutNeedlessChanges(
+  candidates: readonly ManualChange[],
+  areEnough: (changes: readonly ManualChange[]) => boolean,
+): readonly ManualChange[] | undefined {
+  let needed = candidates;
   if (!areEnough(needed)) return undefined;
   const lastFirst = [...needed].reverse();
   for (const cost of ['destructive', 'large', 'small'] as const)
