@@ -41,6 +41,18 @@ test('recipes reach a container, a VM and another machine, after a rehearsal tha
   ]);
 });
 
+for (const exitCode of [1, 75])
+  test(`the advice after a recipe has exited with ${exitCode} is another run, because the guest no longer has the script`, async () => {
+    const program = await approvePlan(world, "guests: { patch: { dns: { update: 'recipe:pihole' } } }");
+    const system = program.world.guest(110).inside ?? assert.fail('the guest has no system');
+    system.updateCommand = { exitCode };
+    await runTimer(program);
+    assert.match(await readReport(program), /update-ct-110-dns\.log and fix the cause, then: proxroll run\b/);
+    system.updateCommand = {};
+    assert.equal(await program.runs(), Exit.ok, program.log);
+    assert.equal(listUpdateCommands(program).length, 2);
+  });
+
 test('an unknown recipe is a configuration error that lists the names', async () => {
   const program = await approvePlan(world, config);
   program.config = config.replace('recipe:pihole', 'recipe:pi-hole');

@@ -70,7 +70,10 @@ export const runUpdateCommandHandler = defineMachineStep(
       if (job.kind !== 'absent') return reportEndedJob(step, job, baseline, context);
       if (findUnchangedCommand(step, context) !== undefined)
         return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
-      const what = `the update command was not run, because ${describeChange(step, context)} after the plan was made`;
+      const change = usesRecipe(step, context)
+        ? 'it was edited, or a new version of proxroll changed its recipe,'
+        : 'it was changed or removed';
+      const what = `the update command was not run, because ${change} after the plan was made`;
       await recordRemainingWork(node, what, `proxroll ${formatCommandWithScope('run', context.state())}`, context);
       return { yes: true, detail: 'not run' };
     },
@@ -138,10 +141,9 @@ function findUnchangedCommand(step: MachineStep, context: RunContext): string | 
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
 }
 
-function describeChange(step: MachineStep, context: RunContext): string {
+function usesRecipe(step: MachineStep, context: RunContext): boolean {
   const { update } = getPlannedSettings(step, context);
-  const isRecipe = update !== undefined && findRecipeCall(update) !== undefined;
-  return isRecipe ? 'it was edited, or a new version of proxroll changed its recipe,' : 'it was changed or removed';
+  return update !== undefined && findRecipeCall(update) !== undefined;
 }
 
 /**
@@ -172,7 +174,10 @@ async function reportEndedJob(
     return reportFailure(step, causes.join('; '), `see ${log}; ${manualDowngradeAdvice}`, context);
   }
   if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
-  const advice = `see ${log}, and run the command by hand`;
+  // A recipe has been removed from the machine, so only another run can repeat it.
+  const advice = usesRecipe(step, context)
+    ? `see ${log} and fix the cause, then: proxroll ${formatCommandWithScope('run', context.state())}`
+    : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') return reportFailure(step, `${verdict.why}; ${output}`, advice, context);
   await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, advice, context);
   return { yes: true, detail: 'declined' };
