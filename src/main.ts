@@ -18,6 +18,7 @@ import { createNotRootError } from './cli/errors.ts';
 import { loadConfigFile } from './config/load.ts';
 import type { Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
+import { requesterPath } from './engine/lifecycle/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { createRedactor } from './model/text/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
@@ -51,7 +52,7 @@ const environment: CliEnvironment = {
   err: createTerminalOutput(process.stderr, (text) => redactSecrets(text), onOutputError),
   interactive: Boolean(process.stdin.isTTY) && Boolean(process.stdout.isTTY),
   // Since version 252, systemd tells a service which timer started it (see systemd.exec(5)).
-  startedByTimer: await wasStartedByTimer(process.env),
+  startedByTimer: await wasStartedByTimer(process.env, existsSync(`${stateFolder}/${requesterPath}`)),
   prompt: (question) => promptUser(question, process),
   onInterrupt: (listener) => {
     process.on('SIGINT', listener);

@@ -26,12 +26,14 @@ test('reports no caller for a service', async () => {
 
 test('does not attribute a manual start to the timer, even if systemd still names it', async () => {
   const by = (triggeredUs: number, endedUs: number) =>
-    wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, (unit) => Promise.resolve(unit === 'proxroll.timer' ? triggeredUs : endedUs));
-  assert.equal(await wasStartedByTimer({}), false);
+    wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, false, (unit) =>
+      Promise.resolve(unit === 'proxroll.timer' ? triggeredUs : endedUs),
+    );
+  assert.equal(await wasStartedByTimer({}, false), false);
   assert.equal(await by(5_000_000, 0), true);
   assert.equal(await by(5_000_000, 60_000_000), false);
   assert.equal(await by(90_000_000, 60_000_000), true);
-  assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, () => Promise.reject(new Error('no bus'))), true);
+  assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, false, () => Promise.reject(new Error('no bus'))), true);
 });
 
 test('attributes each request to its own caller, not to the previous one', async () => {
@@ -101,6 +103,36 @@ test('recognizes a start by either timer, although systemd keeps naming the one 
     ['proxroll-queue.timer', 'proxroll.timer'],
   ] as const) {
     const times: Readonly<Record<string, number>> = { [named]: 10, 'proxroll.service': 20, [fired]: 30 };
-    assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: named }, (unit) => Promise.resolve(times[unit] ?? 0)), true);
+    assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: named }, false, (unit) => Promise.resolve(times[unit] ?? 0)), true);
   }
+});
+
+const hourUs = 3_600_000_000;
+
+/** The previous run ended after one hour, and this one started after 25. Starting the timer again has cleared its last trigger. */
+function readAfterTimerRestart(stoppedUs: number) {
+  const times: Readonly<Record<string, number>> = {
+    'proxroll.service InactiveEnterTimestampMonotonic': hourUs,
+    'proxroll.service InactiveExitTimestampMonotonic': 25 * hourUs,
+    'proxroll.timer ActiveExitTimestampMonotonic': stoppedUs,
+  };
+  return (unit: string, _kind: string, property: string) => Promise.resolve(times[`${unit} ${property}`] ?? 0);
+}
+
+test('counts a start as scheduled if the timer was restarted around that time', async () => {
+  const env = { TRIGGER_UNIT: 'proxroll.timer', TRIGGER_TIMER_MONOTONIC_USEC: '5000000' };
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs + 300_000)), true);
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(25 * hourUs - 20_000_000)), true);
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(24 * hourUs)), false);
+});
+
+test('believes the trigger time in the environment if it is later than the previous run', async () => {
+  const env = { TRIGGER_UNIT: 'proxroll.timer', TRIGGER_TIMER_MONOTONIC_USEC: String(23 * hourUs) };
+  assert.equal(await wasStartedByTimer(env, false, readAfterTimerRestart(24 * hourUs)), true);
+});
+
+test('leaves a start of unknown origin to the operator whose command has requested one', async () => {
+  const env = { TRIGGER_UNIT: 'proxroll.timer' };
+  assert.equal(await wasStartedByTimer(env, true, readAfterTimerRestart(25 * hourUs - 20_000_000)), false);
+  assert.equal(await wasStartedByTimer(env, true, () => Promise.reject(new Error('no bus'))), false);
 });

@@ -34,28 +34,41 @@ async function readLoginName(read: (file: string) => Promise<string>): Promise<s
 
 type ReadUnitTimestamp = (unit: string, kind: 'Timer' | 'Unit', property: string) => Promise<number>;
 
+/** A start that the timer has triggered may wait this long for the units that the service is ordered after. */
+const maxStartDelayUs = 120_000_000;
+
 /**
  * Returns whether a timer, rather than a user, started this service. The `TRIGGER_UNIT` variable does not prove that: once a timer has
  * started a service, systemd sets the variable to that timer for every later start, whether by hand or by another timer. Source:
  * `unit_start` in src/core/unit.c of systemd 257, confirmed by testing.
  *
+ * A start of unknown origin counts as the timer's, unless a command has requested one. That is the safe choice, because the timer keeps to
+ * its schedule's targets and approval, and never resumes a run that is waiting for the administrator.
+ *
+ * @param isRequested True if a proxroll command has asked for a start of the service.
  * @param read Reads a systemd timestamp, in microseconds since boot.
  */
 export async function wasStartedByTimer(
   env: Readonly<Record<string, string | undefined>>,
+  isRequested: boolean,
   read: ReadUnitTimestamp = readUnitTimestamp,
 ): Promise<boolean> {
   const timer = env['TRIGGER_UNIT'];
   if (timer === undefined) return false;
   const timers = [...new Set([timer, 'proxroll.timer', 'proxroll-queue.timer'])];
-  const times = [
+  const times = await Promise.all([
     read('proxroll.service', 'Unit', 'InactiveEnterTimestampMonotonic'),
-    ...timers.map((unit) => read(unit, 'Timer', 'LastTriggerUSecMonotonic')),
-  ] as const;
-  // If systemd does not respond, a start by the timer is assumed. That is the safe choice, because the timer never resumes a run that is
-  // waiting for the administrator.
-  const [ended, ...triggered] = await Promise.all(times).catch(() => [0, 1] as const);
-  return triggered.some((time) => time > ended);
+    read('proxroll.service', 'Unit', 'InactiveExitTimestampMonotonic'),
+    Promise.all(timers.map((unit) => read(unit, 'Timer', 'LastTriggerUSecMonotonic'))),
+  ]).catch(() => undefined);
+  // This is read last, so that it includes a restart of the timer that has cleared one of the answers above.
+  const timerStoppedUs = await read('proxroll.timer', 'Unit', 'ActiveExitTimestampMonotonic').catch(() => undefined);
+  if (times === undefined) return !isRequested;
+  const [previousEndUs, startUs, triggersUs] = times;
+  if ([...triggersUs, Number(env['TRIGGER_TIMER_MONOTONIC_USEC'] ?? 0)].some((us) => us > previousEndUs)) return true;
+  // A timer forgets its last trigger when it is started again, as `config apply` does. Source: `timer_start` in src/core/timer.c.
+  const mayHaveForgotten = timerStoppedUs === undefined || timerStoppedUs > Math.max(previousEndUs, startUs - maxStartDelayUs);
+  return mayHaveForgotten && !isRequested;
 }
 
 async function readUnitTimestamp(unit: string, kind: 'Timer' | 'Unit', property: string): Promise<number> {
