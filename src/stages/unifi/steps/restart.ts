@@ -179,20 +179,19 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
 async function restartOverSsh(step: MachineStep, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
   const { device, id } = await pauseRunOnUnifiControllerError(step, fetchUnifiDeviceSnapshot(step, context));
-  if (begun.has(step.id) && !tried.has(step.id)) assertWindowOpen(`${step.node} was not restarted`, context);
-  try {
-    const { host, uptimeS } = await connectOverSsh(step, device, context);
-    if (tried.has(step.id) || uptimeS * 1000 <= getStepElapsedMs(step, context)) return;
-    if (id.isWayOut === true) await context.runtime.flushNotifications?.();
-    tried.add(step.id);
-    accepted.set(step.id, device.seenAtS ?? 0);
-    await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host });
-  } catch (error) {
+  const login = await connectOverSsh(step, device, context).catch((error: unknown) => {
     // The error is ignored if an earlier process began this step. That process may have sent the reboot, which would explain why the
     // device is unreachable.
     if (!(error instanceof PauseError) || begun.has(step.id)) throw error;
     tried.add(step.id);
-  }
+    return undefined;
+  });
+  if (login === undefined || tried.has(step.id) || login.uptimeS * 1000 <= getStepElapsedMs(step, context)) return;
+  if (id.isWayOut === true) await context.runtime.flushNotifications?.();
+  assertWindowOpen(`${step.node} was not restarted`, context);
+  tried.add(step.id);
+  accepted.set(step.id, device.seenAtS ?? 0);
+  await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host: login.host });
 }
 
 /** @throws PauseError if the SSH login fails. */
