@@ -89,6 +89,7 @@ function getBaselines(turn: string, context: RunContext): readonly GuestHealthBa
  *
  * @param turn - The name of that node or machine.
  * @param stoppedVmids - The guests that are meant to be down for now.
+ * @param failedVmids - The guests that have failed to start. They count as problems, but are not waited for.
  * @throws PauseError if the guests do not recover in time, or if a user asks for a pause.
  * @throws CancelRequestedError if a user cancels the run.
  */
@@ -96,6 +97,7 @@ export async function waitForRestartedGuestsOrPause(
   turn: string,
   context: RunContext,
   stoppedVmids: readonly number[] = [],
+  failedVmids: readonly number[] = [],
 ): Promise<void> {
   const ignored = [...context.state().acceptedDown, ...stoppedVmids];
   const baselines = getBaselines(turn, context).filter(({ vmid }) => !ignored.includes(vmid));
@@ -104,7 +106,8 @@ export async function waitForRestartedGuestsOrPause(
   // corosync goes on counting the quorum device for a while after its router has stopped.
   if (baselines.some(({ qdeviceNodes }) => qdeviceNodes !== undefined))
     await waitForDuration(context.getClusterState().voteLossDelayMs ?? defaultVoteLossDelayMs, context);
-  await waitForBaselinesOrPause(turn, baselines.map(toMachineBaseline), formatHeadline, context);
+  const failed = baselines.filter(({ vmid }) => failedVmids.includes(vmid)).map(({ title }) => title);
+  await waitForBaselinesOrPause(turn, baselines.map(toMachineBaseline), formatHeadline, context, failed);
 }
 
 /**
@@ -138,11 +141,12 @@ async function waitForBaselinesOrPause(
   baselines: readonly MachineBaseline[],
   formatHeadline: (names: string, isOne: boolean) => string,
   context: RunContext,
+  failedTitles: readonly string[] = [],
 ): Promise<void> {
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
   const notice = { subject: turn, afterMs: warnAfterMs, cleared: 'its guests answer again' };
   const targets = buildRecoveryTargets(baselines, false, context);
-  const problems = await waitForRecovery(targets, { purpose: 'precondition', timeoutMs, notice }, context);
+  const problems = await waitForRecovery(targets, { purpose: 'precondition', timeoutMs, notice }, context, failedTitles);
   if (problems.length === 0) return;
   const damaged = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
   const unhealthyNodes = damaged.flatMap(({ title, guest }) => (guest === undefined ? [title] : []));
@@ -174,21 +178,24 @@ export async function hasGuestRecovered(vmid: number, context: RunContext): Prom
 /**
  * Probes the targets until all have recovered or the wait ends.
  *
+ * @param failedTitles - The targets whose problems are no reason to keep waiting.
  * @returns The problems that remain.
  */
 export function waitForRecovery(
   targets: readonly RecoveryProbeTarget[],
   wait: Pick<Wait<unknown>, 'purpose' | 'timeoutMs' | 'notice'>,
   context: RunContext,
+  failedTitles: readonly string[] = [],
 ): Promise<readonly HealthProblem[]> {
   const passedAtMs = new Map<RecoveryProbeTarget, number>();
   const poll = async (waitedMs: number): Promise<PollResult<readonly HealthProblem[]>> => {
     const open = targets.filter((target) => waitedMs - (passedAtMs.get(target) ?? -Infinity) >= maxPassAgeMs);
     const verdicts = await mapLimited(open, findProblem);
     const problems = verdicts.flatMap((problem) => problem ?? []);
-    if (problems.length === 0) return { value: problems };
+    const awaited = problems.filter(({ subject }) => !failedTitles.includes(subject));
+    if (awaited.length === 0) return { value: problems };
     for (const target of open.filter((_, index) => verdicts[index] === undefined)) passedAtMs.set(target, waitedMs);
-    const waitingFor = `restarted guests: ${problems.map(formatHealthProblem).join('; ')}`;
+    const waitingFor = `restarted guests: ${awaited.map(formatHealthProblem).join('; ')}`;
     return { waitingFor, advice: 'check their consoles', onTimeout: () => problems };
   };
   return waitUntil({ ...wait, pollMs, maxPollMs: defaultMaxPollMs, poll }, context);

@@ -100,7 +100,8 @@ export const startDependentGuestsHandler = defineMachineStep(
   {
     run: async (step, _memo, context) => {
       await revertTemporaryChanges(listStoppedGuests(step, context), context);
-      await waitForRestartedGuestsOrPause(step.node, context);
+      const failedVmids = listStoppedGuests(step, context).map(({ vmid }) => vmid);
+      await waitForRestartedGuestsOrPause(step.node, context, [], failedVmids);
     },
     probe: (step, _memo, context) => {
       const down = listStoppedGuests(step, context).map(({ title }) => title);
