@@ -10,17 +10,26 @@ guests:
 
 const skipped = { run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true } as const) };
 
+const drainAllGuests: NonNullable<PlantedBug['handlers']> = (real) => ({
+  drain: {
+    ...real.drain,
+    run: ({ onlyHa: _onlyHa, ...step }, remembered, context) => real.drain.run(step, remembered, context),
+  },
+});
+
 export const plantedHaUpdateBugs: readonly PlantedBug[] = [
   {
     invariant: 70,
     bug: 'a drain of HA guests moves all other guests too',
     scenario,
-    handlers: (real) => ({
-      drain: {
-        ...real.drain,
-        run: ({ onlyHa: _onlyHa, ...step }, remembered, context) => real.drain.run(step, remembered, context),
-      },
-    }),
+    handlers: drainAllGuests,
+  },
+  {
+    invariant: 70,
+    bug: 'a drain of HA guests moves all other guests too, while an update that needs no drain is rejected',
+    scenario: `${scenario.replace('pending: [', "pending: [{ name: curl, from: '1', to: '2' }, ")}
+do: [{ when: pve/pve2/drain started, person: rejects, package: curl, version: '2' }]`,
+    handlers: drainAllGuests,
   },
   {
     invariant: 4,

@@ -1,8 +1,12 @@
 /** Checks that an update which only restarts a node's HA services leaves the guests outside HA alone. */
-import { getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+import { isRejected } from './bad-updates.ts';
+import { getConfigAt, splitIntoRuns, type RunHistory, type TimedJournalEvent } from './history.ts';
 
 /** Besides the HA services, these packages restart only the API daemons. None of them needs a reboot. */
 const haServicePackages = /^(pve-manager|pve-ha-manager|qemu-server|pve-container|libpve-.+)$/;
+/** These packages disrupt running guests, or need a reboot. */
+const drainingPackages =
+  /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr|(proxmox|pve)-kernel-\d.+|.+-microcode|pve-firmware|firmware-.+|libc6|systemd|dbus(-broker)?|zfs-initramfs|zfsutils-linux)$/;
 
 export function checkOnlyHaGuestsMoved(history: RunHistory): string | undefined {
   return splitIntoRuns(history.journal).flatMap((run) => listViolations(run, history))[0];
@@ -16,17 +20,13 @@ function listViolations(run: RunHistory['journal'], history: RunHistory): readon
     const { node } = event;
     const began = run.filter((entry) => entry.event.type === 'steps.planned' && entry.event.wave === `before:${node}`).at(-1);
     if (began === undefined || getConfigAt(history, began.atMs).drain === 'always') return [];
-    // A version that is rejected during the turn may have been the reason for its drain.
-    const wasReduced = run.some(
-      (entry) => entry.event.type === 'step.done' && entry.event.step === `pve/${node}/upgrade` && entry.event.installed !== undefined,
-    );
-    if (wasReduced) return [];
     const during = facts.slice(began.at, endedAt);
     const changes = during.flatMap(({ event: fact, index }) =>
       fact.type === 'package.changed' && fact.node === node ? [{ name: fact.name, index }] : [],
     );
     const [first] = changes;
     if (first === undefined || !changes.every(({ name }) => haServicePackages.test(name))) return [];
+    if (wasDrainReasonRejected(began, node, changes, endedAt, history)) return [];
     // A boot for another reason, such as a power cut, may have made the planned reboot unnecessary.
     if (during.some(({ event: fact }) => fact.type === 'node.up' && fact.node === node)) return [];
     return world.log.commands.flatMap((command) => {
@@ -39,4 +39,22 @@ function listViolations(run: RunHistory['journal'], history: RunHistory): readon
       ];
     });
   });
+}
+
+/** Returns whether a rejection has taken a package that needs a drain out of the turn, be it the rejected one or one that needs it. */
+function wasDrainReasonRejected(
+  began: TimedJournalEvent,
+  node: string,
+  installed: readonly { readonly name: string }[],
+  endedAt: number,
+  { facts }: RunHistory,
+): boolean {
+  const steps = began.event.type === 'steps.planned' ? began.event.steps : [];
+  const planned = steps.flatMap((step) => (step.kind === 'upgrade' ? step.set.changes : []));
+  const dropped = planned.filter(({ name }) => !installed.some((other) => other.name === name));
+  const rejections = facts
+    .slice(0, endedAt)
+    .flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []))
+    .filter(({ machine = node }) => machine === node);
+  return dropped.some(({ name }) => drainingPackages.test(name)) && dropped.some(({ name, to }) => isRejected(name, to, rejections));
 }
