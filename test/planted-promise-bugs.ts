@@ -65,6 +65,19 @@ approved: stored
 config: { timer: approved-plans }
 do: [{ when: plan approved, apt: repository-moves, on: [pve2], packages: [{ name: pve-manager, to: 9.1.99 }] }]`;
 
+const approvedForTimer = 'world: three-nodes\ndue: []\ntrigger: timer\napproved: stored\n';
+const curlUpdate = "pending: [{ name: curl, from: '1', to: '2' }]";
+
+/** Replaces the VMID in the commands that take, list and delete snapshots. */
+function withSnapshotsOfOtherGuest(vmid: string, other: string): (real: Ports) => Ports {
+  return (real) =>
+    withShell(real, (host, command, inner) => {
+      const [program, ...words] = command.argv;
+      const rewritten = words.map((word, index) => (word === vmid && words[index - 1]?.endsWith('snapshot') === true ? other : word));
+      return inner.run(host, { ...command, argv: [program, ...rewritten] });
+    });
+}
+
 /** Changes the apt preferences that proxroll passes in a command. */
 function withEditedPins(edit: (argv: Argv, pins: string) => string): (real: Ports) => Ports {
   const rewrite = (command: ShellCommand): ShellCommand => {
@@ -229,6 +242,21 @@ do:
     bug: 'the timer leaves out an approved version because there is a newer one',
     scenario: newerVersionAfterApproval,
     ports: withEditedPins((_argv, pins) => pins.replace('pve-manager:any', 'other:any')),
+  },
+  {
+    invariant: 21,
+    bug: 'the timer skips an approved drain',
+    scenario: `${approvedForTimer}nodes: { pve2: { ${curlUpdate} } }\nconfig: { timer: approved-plans, drain: always }`,
+    handlers: (real) => ({ drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) } }),
+  },
+  {
+    invariant: 21,
+    bug: 'the timer takes an approved snapshot of the wrong guest',
+    scenario: `${approvedForTimer}guests:
+  201: { kind: lxc, name: app, on: pve1, inside: { ${curlUpdate} } }
+  202: { kind: lxc, name: wiki, on: pve1 }
+config: { timer: approved-plans, guests: { patch: { app: { snapshot: true } } } }`,
+    ports: withSnapshotsOfOtherGuest('201', '202'),
   },
   {
     invariant: 21,

@@ -6,11 +6,17 @@ import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
 import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
+import { findDroppedProtection } from './approved-protections.ts';
 import { findOmittedApprovedVersion } from './approved-versions.ts';
 import { getConfigAt, listApprovalsOfRun, type RunHistory } from './history.ts';
 
 export function checkAdmittedBeforeChanges(history: RunHistory): string | undefined {
-  return findStepBeforeAdmission(history) ?? findUnapprovedChange(history) ?? findOmittedApprovedVersion(history);
+  return (
+    findStepBeforeAdmission(history) ??
+    findUnapprovedChange(history) ??
+    findOmittedApprovedVersion(history) ??
+    findDroppedProtection(history)
+  );
 }
 
 function findStepBeforeAdmission(history: RunHistory): string | undefined {

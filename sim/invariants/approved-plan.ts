@@ -7,7 +7,7 @@ import { isGuestArrival } from './guests.ts';
 import { listApprovalsOfRun, getConfigAt, happenedJustBefore, listPackagesChangedBy, type RunHistory } from './history.ts';
 
 /** Returns the plans that the run may execute at a time, or `undefined` if it is free to plan again. */
-function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
+export function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
   const { journal, admission, onDisk } = history;
   const past = journal.filter((entry) => entry.atMs <= atMs);
   const began = past.map(({ event }) => event.type).lastIndexOf('run.began');
@@ -116,7 +116,7 @@ function listGuestStopCommands({ world }: RunHistory): readonly GuestStop[] {
 }
 
 /** A guest that arrives this shortly before it stops may have come after the run's last check. */
-const lateArrivalMs = 300_000;
+export const lateArrivalMs = 300_000;
 
 /** Lists the guests that went down with a node that the run rebooted, or that the HA manager restarted to empty a node for the run. */
 function listIndirectGuestStops({ facts, world }: RunHistory): readonly GuestStop[] {
@@ -135,7 +135,7 @@ function listIndirectGuestStops({ facts, world }: RunHistory): readonly GuestSto
   });
 }
 
-function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: string): boolean {
+export function isUnforeseenMove(event: WorldLogEntry['event'], vmid: number, node: string): boolean {
   return isGuestArrival(event, vmid, node) || getFaultEffect(event, 'moves-guest')?.vmid === vmid;
 }
 

@@ -30,3 +30,43 @@ test('allows a package and a guest beyond the confirmed plan only if the operato
     'invariant 36 (an approved plan names every guest that the run stops): vm 130 (vm130) was shut down, but the approved plan does not announce that',
   ]);
 });
+
+const curl = "pending: [{ name: curl, from: '1', to: '2' }]";
+
+async function runApproved(world: string, config: string) {
+  const text = `intent: The timer must follow its approval
+world: three-nodes
+due: []
+${world}
+trigger: timer
+approved: stored
+config: { timer: approved-plans, ${config} }
+expect: { run: finished }
+`;
+  const { problems, history } = await runScenario(parseScenario(text, 'approved'), runProxrollAgent);
+  assert.deepEqual(problems, []);
+  return history;
+}
+
+for (const { protection, world, approved, executed, violation } of [
+  {
+    protection: 'snapshot',
+    world: `guests: { 201: { kind: lxc, name: app, on: pve1, inside: { ${curl} } } }`,
+    approved: 'guests: { patch: { app: { snapshot: true } } }',
+    executed: 'guests: { patch: { app: { snapshot: false } } }',
+    violation: 'ct 201 (app) was changed without the snapshot that the approved plan contains',
+  },
+  {
+    protection: 'drain',
+    world: `nodes: { pve2: { ${curl} } }`,
+    approved: 'drain: always',
+    executed: 'drain: when-rebooting',
+    violation: 'pve2 was upgraded while guests 102 were running there, although the approved plan moves them away first',
+  },
+])
+  test(`reports a run that follows its configuration but drops an approved ${protection}`, async () => {
+    const [{ admission }, history] = [await runApproved(world, approved), await runApproved(world, executed)];
+    assert.deepEqual(listBrokenInvariants({ ...history, admission }), [
+      `invariant 21 (nothing changes without the required approval): ${violation}`,
+    ]);
+  });
