@@ -290,8 +290,8 @@ export interface NodePatchStage {
    * @param awaitsReturn - Waits briefly for the containers that the HA manager is still to restart, because no later process will see them.
    */
   recordHaActivity(context: RunContext, awaitsReturn?: boolean): Promise<void>;
-  /** Estimates how long a node's turn in this plan takes. */
-  estimateTurn(node: string, plan: Plan, context: RunContext): Promise<readonly PatchDurationEstimate[]>;
+  /** Estimates how long a node's turn in this plan takes, from the steps of these runs. */
+  estimateTurn(node: string, plan: Plan, runs: readonly RunState[]): readonly PatchDurationEstimate[];
   /** Lists the guests that the HA manager has given up, when a run is cancelled. */
   listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */

@@ -44,6 +44,7 @@ import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
 import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
 import {
+  addShortWindowFindings,
   toReadOnlyRuntime,
   performDryRun,
   listClusterHoldFindings,
@@ -99,8 +100,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...metricsActions,
     setServiceStatus,
     check: async () => {
-      if ((globals.targets ?? globals.schedule) !== undefined)
-        return discoverClusterAndBuildPlan(toReadOnlyRuntime(forSchedule()), { nodes: [], targets: globals.targets });
+      if ((globals.targets ?? globals.schedule) !== undefined) {
+        const readOnly = toReadOnlyRuntime(forSchedule());
+        const planned = await discoverClusterAndBuildPlan(readOnly, { nodes: [], targets: globals.targets });
+        return addShortWindowFindings(planned, readOnly, { kind: 'operator' });
+      }
       const clusterState = await discoverCluster(runtime);
       const { nodes } = runtime.stages;
       return flagStalePackageLists(runtime, {
@@ -123,11 +127,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       onRefresh,
     }) => {
       const planning = await withKernelPolicy(withoutMaintenanceWindows(forSchedule(schedule)), trigger, undefined, aheadMs);
-      const planned = await discoverClusterAndBuildPlan(
+      const checked = await discoverClusterAndBuildPlan(
         asApproved ? await withApprovedVersions(planning, trigger) : planning,
         { nodes, targets },
         onRefresh,
       );
+      const planned = await addShortWindowFindings(checked, forSchedule(schedule), trigger);
       // The web UI offers to start the newest full plan. A plan made with a non-default configuration file is only a trial, so it is not
       // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;

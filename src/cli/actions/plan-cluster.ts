@@ -19,6 +19,8 @@ import type { BlockingRun } from '../unfinished-run.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { applyTargets } from '../../engine/targets/limit-runtime.ts';
+import { listShortWindowFindings } from '../../engine/schedules/short-windows.ts';
+import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
@@ -27,9 +29,10 @@ export async function performDryRun(
   options: StartRunOptions,
   blockingRun: BlockingRun | undefined,
 ): Promise<RunCommandOutcome> {
-  const { findings: checkFindings, plan } = await discoverClusterAndBuildPlan(
-    await withKernelPolicy(toReadOnlyRuntime(runtime), options.trigger),
-    options,
+  const { findings: checkFindings, plan } = await addShortWindowFindings(
+    await discoverClusterAndBuildPlan(await withKernelPolicy(toReadOnlyRuntime(runtime), options.trigger), options),
+    runtime,
+    options.trigger,
   );
   const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
   options.onFindings(findings);
@@ -39,6 +42,12 @@ export async function performDryRun(
     .map((machinePlan) => `${machinePlan.node}: ${machinePlan.steps.map((step) => step.kind).join(', ')}`)
     .join('; ');
   return { kind: 'dry-run', findings, plan, refused };
+}
+
+/** Adds the finding for which a run with this plan would be refused if the windows of its schedule are too short. */
+export async function addShortWindowFindings(planned: PlanResult, runtime: Runtime, trigger: RunTrigger): Promise<PlanResult> {
+  if (mayIgnoreMaintenanceWindows(trigger)) return planned;
+  return { ...planned, findings: [...planned.findings, ...(await listShortWindowFindings(planned.plan, runtime))] };
 }
 
 /** Returns a copy of the runtime whose shell and HTTP client refuse every change. */

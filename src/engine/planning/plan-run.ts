@@ -55,7 +55,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
   const findings = [
     ...runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true, accepted: listAcceptedIds(state) }),
-    ...(await listShortWindowFindings(plan, context)),
+    ...(await listShortWindowFindings(plan, runtime, run)),
   ];
   const [hold, approval] = [
     await readClusterHoldForScheduledRun(trigger, runtime),

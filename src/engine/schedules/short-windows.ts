@@ -2,14 +2,15 @@
 import { getSharedSettingKey } from '../../config/schedules.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import type { RunContext } from '../run-context.ts';
-import type { PatchDurationEstimate } from '../runtime.ts';
+import { readEarlierRuns } from '../journal/stored-runs.ts';
+import type { PatchDurationEstimate, Runtime } from '../runtime.ts';
 import { estimateMachineTurn, explainWindowsTooShort } from '../safety/time-left.ts';
 
-export async function listShortWindowFindings(plan: Plan, context: RunContext): Promise<readonly Finding[]> {
-  const { config, ports } = context.runtime;
+/** @param run - The id of the run that has made the plan. A preview has none. */
+export async function listShortWindowFindings(plan: Plan, runtime: Runtime, run = ''): Promise<readonly Finding[]> {
+  const { config, ports } = runtime;
   if (config.runSchedule === undefined || config.windows.length === 0) return [];
-  const first = await estimateFirstTurn(plan, context);
+  const first = await estimateFirstTurn(plan, runtime, run);
   const evidence = first && explainWindowsTooShort(first.parts, config, ports.clock.now());
   if (first === undefined || evidence === undefined) return [];
   return [
@@ -26,7 +27,8 @@ export async function listShortWindowFindings(plan: Plan, context: RunContext): 
 
 async function estimateFirstTurn(
   plan: Plan,
-  context: RunContext,
+  { stages, ports }: Runtime,
+  run: string,
 ): Promise<{ readonly machine: string; readonly parts: readonly PatchDurationEstimate[] } | undefined> {
   const {
     nodePlans: [nodePlan],
@@ -34,5 +36,7 @@ async function estimateFirstTurn(
   } = plan;
   const machinePlan = nodePlan === undefined ? machines[0] : machines.find(({ beforeNodes }) => beforeNodes === true);
   if (machinePlan !== undefined) return { machine: machinePlan.node, parts: estimateMachineTurn(machinePlan.steps) };
-  return nodePlan && { machine: nodePlan.node, parts: await context.runtime.stages.nodes.estimateTurn(nodePlan.node, plan, context) };
+  return (
+    nodePlan && { machine: nodePlan.node, parts: stages.nodes.estimateTurn(nodePlan.node, plan, await readEarlierRuns(ports.store, run)) }
+  );
 }

@@ -1,5 +1,4 @@
 /** Decides whether there is enough time left to patch another node, based on how long that usually takes. */
-import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { formatBytes } from '../../../model/text/format.ts';
 import {
@@ -24,17 +23,8 @@ const defaultTurnDurationMs = 30 * 60_000;
  * @throws PauseError with the code `window.closed` or `run.deadline` if patching would not finish in time.
  */
 export async function assertEnoughTimeToPatchNode(node: string, context: RunContext): Promise<void> {
-  assertEnoughTimeToPatchMachine(node, await estimateNodeTurn(node, context.state().plan, context), context);
-}
-
-/** @param plan - The run's plan, which need not be in the journal yet. */
-export async function estimateNodeTurn(
-  node: string,
-  plan: Plan | undefined,
-  context: RunContext,
-): Promise<readonly PatchDurationEstimate[]> {
-  const state = { ...context.state(), ...omitUndefined({ plan }) };
-  return estimateNodePatchPhaseDurations(state, node, await readEarlierRuns(context.runtime.ports.store, state.run));
+  const earlier = await readEarlierRuns(context.runtime.ports.store, context.state().run);
+  assertEnoughTimeToPatchMachine(node, estimateNodePatchPhaseDurations(context.state(), node, earlier), context);
 }
 
 /**
@@ -66,10 +56,15 @@ export function estimateNodePatchPhaseDurations(
   node: string,
   earlier: readonly RunState[],
 ): readonly PatchDurationEstimate[] {
-  const usual = buildStepDurationStats([...earlier, state]);
-  const steps = state.plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.steps.map(getStepDurationCategory) ?? [];
+  return estimateNodeTurn(node, state.plan, [...earlier, state]);
+}
+
+/** Makes the same estimate for a plan that belongs to no run yet. */
+export function estimateNodeTurn(node: string, plan: Plan | undefined, runs: readonly RunState[]): readonly PatchDurationEstimate[] {
+  const usual = buildStepDurationStats(runs);
+  const steps = plan?.nodePlans.find((nodePlan) => nodePlan.node === node)?.steps.map(getStepDurationCategory) ?? [];
   if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
-  const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
+  const bytes = (plan && getEvacuatedMemoryBytes({ plan }, node)) ?? 0;
   const sum = (kinds: readonly StepDurationCategory[]) =>
     kinds.reduce((ms, kind) => ms + (usual.estimate(node, kind, bytes)?.p95 ?? (bytes / slowBytesPerS) * 1000), 0);
   const of = (...kinds: readonly StepDurationCategory[]) => steps.filter((kind) => kinds.includes(kind));
