@@ -1,4 +1,5 @@
 /** Implements `run --service`, which executes the run in this process and logs each event with a journald priority. */
+import { formatScheduleOption } from '../model/run/run-schedule.ts';
 import { pluralize } from '../model/text/format.ts';
 import type { OperatorTrigger } from '../gates/admission.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
@@ -120,7 +121,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'blocked':
       return {
         level: 'err',
-        text: `nothing was started: ${pluralize(outcome.findings.filter(isBlockingFinding).length, 'problem')} found; see above, or run: proxroll check`,
+        text: `nothing was started: ${pluralize(outcome.findings.filter(isBlockingFinding).length, 'problem')} found; see above, or run: proxroll check${formatScheduleOption(outcome.schedule)}`,
       };
     case 'busy':
       return { level: 'err', text: `nothing was started: ${outcome.holder} holds the cluster lock` };

@@ -29,7 +29,7 @@ export interface RunListener {
   /** Reports that the service ended with an error, which may also happen before a run has begun. */
   onError(error: unknown, canResume: boolean): void;
   /** Reports that the service was killed while no run was active, so that the message of a start or an end may be missing. */
-  onKilled(why: string): void;
+  onKilled(why: string, schedule: string | undefined): void;
   /** Waits up to a minute until everything that was reported so far has been delivered. */
   waitForPending(): Promise<void>;
   /**

@@ -287,7 +287,7 @@ const failureWordings = {
 
 /** Builds the notification that the service exited with an error. */
 export function buildRunFailedNotification(
-  origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run'>,
+  origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'schedule'>,
   atMs: number,
   why: string,
   run: keyof typeof failureWordings,

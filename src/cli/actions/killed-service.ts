@@ -2,6 +2,8 @@
 import { describeServiceKill, recordServiceKill } from '../../engine/lifecycle/killed-service.ts';
 import { deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
 import type { RunEventListener } from '../../engine/run-context.ts';
+import { readScheduleQueue } from '../../engine/schedules/queue.ts';
+import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 
@@ -9,7 +11,7 @@ export async function reportKilledService(
   ports: Pick<Ports, 'store' | 'clock' | 'shell'>,
   signal: string,
   onEvent: RunEventListener,
-  { listener, warn }: Pick<CliActionDependencies, 'listener' | 'warn'>,
+  { globals, listener, warn }: Pick<CliActionDependencies, 'globals' | 'listener' | 'warn'>,
 ): Promise<void> {
   const outcome = await recordServiceKill(ports, signal, (entry, state) => {
     onEvent(entry, state);
@@ -19,7 +21,8 @@ export async function reportKilledService(
   if (outcome.kind === 'paused') listener.onEnd(outcome);
   else {
     await deleteUnusedRunRequest(ports.store, warn);
-    listener.onKilled(describeServiceKill(signal));
+    const { name: schedule = globals.schedule } = (await readScheduleQueue(ports.store)).starting ?? {};
+    listener.onKilled(describeServiceKill(signal), schedule === defaultScheduleName ? undefined : schedule);
   }
   // An ordinary flush would also refresh the inventory, for which systemd does not wait long enough here.
   await listener.waitForPending();

@@ -163,7 +163,8 @@ export function createNotificationListener(
       notifyEnd(message, markIfInterrupted(latest, false));
       recordAlarm(message, latest);
     },
-    onKilled: (why) => notify(buildRunFailedNotification(origin, clock.now(), why, 'killed')),
+    onKilled: (why, schedule) =>
+      notify(buildRunFailedNotification({ ...origin, ...omitUndefined({ schedule }) }, clock.now(), why, 'killed')),
     waitForPending: () => pending.then(() => notifier.flush(flushTimeoutMs)),
     flush: (isUrgent) => pending.then(() => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs)),
   };
@@ -184,7 +185,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onLostDrain: (drain, status) => listeners.forEach((listener) => listener.onLostDrain(drain, status)),
     onNodeWorsened: (...details) => listeners.forEach((listener) => listener.onNodeWorsened(...details)),
     onError: (error, canResume) => listeners.forEach((listener) => listener.onError(error, canResume)),
-    onKilled: (why) => listeners.forEach((listener) => listener.onKilled(why)),
+    onKilled: (why, schedule) => listeners.forEach((listener) => listener.onKilled(why, schedule)),
     waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),
     flush: async (isUrgent) => void (await Promise.all(listeners.map((listener) => listener.flush(isUrgent)))),
   };

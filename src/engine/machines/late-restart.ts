@@ -2,6 +2,7 @@
  * Handles machines whose need for a restart only becomes known after the upgrade, for example because a package script requests a reboot
  * or a process keeps the old code of a security fix.
  */
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
@@ -65,7 +66,10 @@ export async function listPendingRestartNotes(
   context: RunContext,
 ): Promise<readonly string[]> {
   const need = await readNeed(machinePlan, stage, context);
-  if ('why' in need) return [`cannot determine whether it needs a restart: ${need.why}; next: proxroll plan`];
+  if ('why' in need)
+    return [
+      `cannot determine whether it needs a restart: ${need.why}; next: proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,
+    ];
   const { reasons, isDeferred } = need;
   if (reasons.length === 0) return [];
   const unannounced = isRestartUnannounced(machinePlan, context) ? ' but the plan did not announce it' : '';

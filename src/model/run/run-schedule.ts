@@ -28,6 +28,14 @@ export function formatScheduleOption(name = defaultScheduleName): string {
   return name === defaultScheduleName ? '' : ` --schedule ${name}`;
 }
 
+/**
+ * Returns the option of an advised run that retries a node, with a leading space. A named schedule is run again as a whole, because a run
+ * for the node alone would lack its settings, such as `reboot: never`.
+ */
+export function formatNodeRetryOption(node: string, schedule: RunSchedule | undefined): string {
+  return schedule === undefined ? ` --node ${node}` : formatScheduleOption(schedule.name);
+}
+
 /** Returns a phrase such as `nightly (upgrade: security, reboot: never)`. */
 export function describeRunSchedule({ name, stages, upgrade, reboot }: RunSchedule): string {
   const settings = Object.entries({ stages: stages?.join(' and '), upgrade, reboot }).flatMap(([key, value]) =>

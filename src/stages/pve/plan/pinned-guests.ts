@@ -1,4 +1,5 @@
 /** Decides what happens to a node that has its own `reboot: never` and guests that cannot leave it. */
+import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import { isRebootHeldBack } from '../../../config/node-settings.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -38,7 +39,7 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   if (guests.length === 0) return undefined;
   const cause = describeDrainReason(set, cluster, config.drain);
   // The summary of a run shows no remedies, so the reason has the command too.
-  const remedy = `stop ${formatList(guests)}, then: proxroll run --node ${node}`;
+  const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.runSchedule)}`;
   const why = `${pluralize(set.changes.length, 'update')} not installed: a drain is needed (${cause}), but ${formatList(guests)} cannot leave`;
   return { why: `${why}; next: ${remedy}`, remedy, hasSkippedUpdates: true };
 }

@@ -1,4 +1,5 @@
 /** Patches all nodes one after another, and runs the steps that come before the first node and after the last. */
+import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
@@ -159,7 +160,8 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   );
   if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
   const { headline, evidence } = error.reason;
-  const { advice } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
+  const scope = formatNodeRetryOption(node, context.state().schedule);
+  const { advice } = toPauseReason(error.draft, `proxroll run${scope} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, headline: `giving up on ${node} for this run: ${headline} (${evidence})`, advice });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
   await waitForRestartedGuestsOrPause(node, context);

@@ -6,6 +6,7 @@ import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint, restartDe
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import { listDownstreamDevices, isSameFirmwareVersion, type NetworkDevice } from '../../../model/network/network-device.ts';
+import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { unknownValue } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -104,7 +105,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       throw new PauseError('plan.moved', {
         headline: `the firmware available for ${step.node} has changed since the plan was made`,
         evidence: `${device.newer ?? 'none'} instead of ${id.version}`,
-        advice: 'start proxroll run again to make a new plan',
+        advice: `start proxroll run${formatScheduleOption(context.state().schedule?.name)} again to make a new plan`,
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
