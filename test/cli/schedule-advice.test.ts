@@ -62,7 +62,8 @@ test('advises to run the schedule again for a node that its guests keep from bei
       guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve2', memoryBytes: GiB } },
     },
     ownNode: 'pve1',
-    config: 'guests: { policy: { all: block } }\nschedules: { weekly: { schedule: sun 04:00, reboot: never } }\n',
+    config:
+      'guests: { policy: { all: block } }\nnodes: { pve2: { reboot: never } }\nschedules: { weekly: { schedule: sun 04:00, upgrade: full } }\n',
   });
   const { out } = await program.calls(['plan', '--schedule', 'weekly']);
   assert.match(out.replaceAll(/\s+/g, ' '), /stop ct 110 \(wiki\), then:? proxroll run --schedule weekly/);
