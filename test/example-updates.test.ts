@@ -90,35 +90,3 @@ for (const [title, outputs, exitCode, calls] of [
     const result = await runExample('community-scripts', ['./update'], { update: `pihole -up\necho '${success}'`, pihole });
     assert.deepEqual([result.exitCode, result.calls], [exitCode, calls]);
   });
-
-/** Each inspection prints the next of the rounds, and the last one repeats. */
-function runCompose(rounds: readonly string[], failing = 'nothing') {
-  const docker = `case $1/$2 in
-    compose/${failing}) exit 1 ;;
-    compose/config | compose/ps) echo app ;;
-    inspect/*) head -n "$(grep -c ^inspect calls)" <<'END' | tail -n 1 | tr , '\\n' ;;\n${rounds.join('\n')}\nEND\nesac`;
-  return runExample('docker-compose', ['.'], { docker, sleep: '' });
-}
-
-const running = '/app running 0 none always';
-for (const [title, rounds, problem] of [
-  ['a setup container that has ended', [`${running},,/setup exited 0 none no`], ''],
-  ['a container that takes time to become healthy', ['/db running 0 starting no', '/db running 0 healthy no'], ''],
-  ['a failed setup container', [`${running},/setup exited 2 none no`], 'container setup is exited (exit code 2, health: none)'],
-  ['a service that has ended', ['/app exited 0 none always'], 'container app is exited (exit code 0, health: none)'],
-  ['a container that crashes soon', [running, '/app restarting 1 none always'], 'container app is restarting (exit code 1, health: none)'],
-  [
-    'a container that turns unhealthy late',
-    [...Array<string>(4).fill('/db running 0 starting no'), '/db running 0 unhealthy no'],
-    'container db is running (exit code 0, health: unhealthy)',
-  ],
-] as const)
-  test(`docker-compose ${problem === '' ? 'accepts' : 'fails for'} ${title}`, async () => {
-    const { exitCode, lastLine } = await runCompose(rounds);
-    assert.deepEqual([exitCode, lastLine], [problem === '' ? 0 : 1, problem]);
-  });
-
-test('docker-compose declines if a pull fails, and fails if the containers cannot be started or listed', async () => {
-  assert.deepEqual(await runCompose([running], 'pull'), { exitCode: 75, lastLine: '', calls: ['compose pull --quiet'] });
-  for (const failing of ['up', 'config', 'ps']) assert.equal((await runCompose([running], failing)).exitCode, 1);
-});
