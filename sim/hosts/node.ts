@@ -34,6 +34,8 @@ export class SimNode {
   system: OsName = 'debian';
   /** The running Docker containers, or `undefined` if Docker is not installed. */
   containers: readonly string[] | undefined;
+  /** The containers that crash at once, so that Docker keeps restarting them. */
+  crashingContainers: readonly string[] = [];
   /** The containers that Docker does not restart after a reboot. */
   startedByHand: readonly string[] = [];
   /** The state of the backup server or file server on this host. */

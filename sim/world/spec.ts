@@ -288,7 +288,7 @@ export interface UpdateCommandSpec {
   readonly forMs?: number;
   readonly exitCode?: number;
   readonly prints?: readonly string[];
-  /** Services that fail with the new version of the application. */
+  /** Services that fail, and containers that keep crashing, with the new version of the application. */
   readonly breaks?: readonly string[];
   /** The command installs all pending packages, as many community scripts do. With `without-pins` it drops its environment first. */
   readonly upgrades?: 'all' | 'without-pins';

@@ -56,8 +56,14 @@ async function superviseCommand(process: SimProcess, job: string, timeoutMs: num
   }
   node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
   if (requestsReboot) node.rebootRequired = [...new Set([...node.rebootRequired, 'application'])];
-  node.services = node.services.filter((name) => !breaks.includes(name));
-  node.failedUnits = [...new Set([...node.failedUnits, ...breaks])];
+  breakApplications(node, breaks);
+}
+
+function breakApplications(node: SimNode, names: readonly string[]): void {
+  node.crashingContainers = [...node.crashingContainers, ...(node.containers ?? []).filter((name) => names.includes(name))];
+  node.containers = node.containers?.filter((name) => !names.includes(name));
+  node.services = node.services.filter((name) => !names.includes(name));
+  node.failedUnits = [...new Set([...node.failedUnits, ...names.filter((name) => !node.crashingContainers.includes(name))])];
 }
 
 function printUpdateJobState(process: SimProcess): number {

@@ -43,19 +43,23 @@ export const mountsExpectedAfterBootQuery: Query<readonly string[]> = textQuery(
     }),
 );
 
+/** Docker restarts a container that crashes at once this often within two minutes. */
+const crashLoopRestarts = 10;
+
 /**
- * Lists the containers whose restart policy starts them with their engine. A container that disappears during the query is left out.
+ * Lists the containers whose restart policy starts them with their engine. A container that disappears during the query is left out, and so
+ * is one that keeps crashing, because it may only happen to be running at this moment.
  * Source: Docker's "Start containers automatically", `man podman-inspect`.
  */
 export function autostartContainersQuery(program: 'docker' | 'podman', names: readonly string[]): Query<readonly string[]> {
-  const format = '{{.Name}} {{.HostConfig.RestartPolicy.Name}}';
+  const format = '{{.Name}} {{.RestartCount}} {{.HostConfig.RestartPolicy.Name}}';
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, program, 'inspect', '--format', format, ...names.map(assertNotCliOption)),
     ({ exitCode, stdout }, source, fail) => {
       if (exitCode > 1) throw fail();
       return nonEmptyLines(stdout).flatMap((line) => {
-        const [name, policy] = matchOutputOrThrow(line, /^\/?(\S+)(?: (\S*))?$/, 'a container', source);
-        return /^(always|unless-stopped)$/.test(policy) ? [name] : [];
+        const [name, restarts, policy] = matchOutputOrThrow(line, /^\/?(\S+) (\d+)(?: (\S*))?$/, 'a container', source);
+        return /^(always|unless-stopped)$/.test(policy) && Number(restarts) < crashLoopRestarts ? [name] : [];
       });
     },
   );

@@ -211,16 +211,22 @@ function requireLines(text: string, source: CommandOutputOrigin, field: string):
   return lines;
 }
 
-/** Lists the names of the running Docker or Podman containers. The list is empty if that program is not installed. */
+/**
+ * Lists the names of the running Docker or Podman containers. The list is empty if that program is not installed. Without the filter, Docker
+ * also lists containers that have crashed and wait for their restart.
+ */
 const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]> =>
-  rawQuery(readOnlyCommand(commandTimeoutsMs.dpkg, program, 'ps', '--format', '{{.Names}}'), ({ exitCode, stdout }, source, fail) => {
-    if (exitCode === 127) return [];
-    if (exitCode !== 0) throw fail();
-    const names = nonEmptyLines(stdout);
-    const invalid = names.find((name) => !/^[A-Za-z0-9][\w.-]*$/.test(name));
-    if (invalid !== undefined) throw createUnparsableOutputError(source, 'the name of a container', invalid);
-    return [...names].sort();
-  });
+  rawQuery(
+    readOnlyCommand(commandTimeoutsMs.dpkg, program, 'ps', '--filter', 'status=running', '--format', '{{.Names}}'),
+    ({ exitCode, stdout }, source, fail) => {
+      if (exitCode === 127) return [];
+      if (exitCode !== 0) throw fail();
+      const names = nonEmptyLines(stdout);
+      const invalid = names.find((name) => !/^[A-Za-z0-9][\w.-]*$/.test(name));
+      if (invalid !== undefined) throw createUnparsableOutputError(source, 'the name of a container', invalid);
+      return [...names].sort();
+    },
+  );
 
 export const dockerContainersQuery = containersQuery('docker');
 export const podmanContainersQuery = containersQuery('podman');

@@ -53,8 +53,13 @@ test('leaves out on-demand and per-login mounts', () => {
 });
 
 test('reads restart policies as Docker and Podman print them', () => {
-  const text = '/immich unless-stopped\n/job no\nweb always\n/retry on-failure\nodd \n';
+  const text = '/immich 0 unless-stopped\n/job 0 no\nweb 0 always\n/retry 0 on-failure\nodd 0 \n';
   assert.deepEqual(parsed(autostartContainersQuery('docker', ['immich']), text), ['immich', 'web']);
+});
+
+test('does not expect a container back that was already crashing again and again', () => {
+  const text = '/waited-for-its-database 3 always\n/crashing 250 always\n';
+  assert.deepEqual(parsed(autostartContainersQuery('docker', ['crashing']), text), ['waited-for-its-database']);
 });
 
 test('identifies a task by its service and any other container by its name', () => {
