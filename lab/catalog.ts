@@ -87,6 +87,12 @@ export const proofCatalog = {
     variants: [['trixie']],
     cost: { minutes: 3 },
   },
+  compose: {
+    usage: 'DEB',
+    summary: 'the Compose recipe with a real Docker engine and registry: new, unchanged, missing, built, unhealthy and crashing images',
+    variants: [['trixie']],
+    cost: { minutes: 10, memoryGib: 2 },
+  },
   systems: {
     usage: 'DEB',
     summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf",

@@ -115,6 +115,9 @@ async function downloadProofDependencies({ command, suite, previous, ceph, insta
     case 'run':
       if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);
       break;
+    case 'compose':
+      await prepareBaseFileSystem('trixie', tools, (await import('./compose/packages.ts')).dockerPackages);
+      break;
     case 'routers':
       await prepareBaseFileSystem(suite, tools, (await import('./routers/prove.ts')).qdevicePackages);
       break;

@@ -7,6 +7,7 @@ import { startCephCluster } from '../ceph/ceph-cluster.ts';
 import { proveCeph } from '../ceph/prove.ts';
 import { proveCertificates } from '../certificates/prove.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
+import { proveCompose } from '../compose/prove.ts';
 import { proveDevices } from '../devices/prove.ts';
 import { proveExporters } from '../exporters/prove.ts';
 import { proveGuests } from '../guests/prove.ts';
@@ -48,6 +49,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   'bad-updates': proveBadUpdates,
   'approved-versions': proveApprovedVersions,
   'update-commands': proveUpdateCommands,
+  compose: proveCompose,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,
   handover: proveHandover,
