@@ -92,7 +92,11 @@ export function formatBackupAdvice(
  *
  * @param repaired The storage that the administrator is asked to make available first.
  */
-function chooseBackupStorage(node: string, storages: readonly StorageFacts[], repaired: BackupListing | undefined): string | undefined {
+export function chooseBackupStorage(
+  node: string,
+  storages: readonly StorageFacts[],
+  repaired: BackupListing | undefined,
+): string | undefined {
   const rows = storages.filter((row) => row.node === node && row.content.includes('backup'));
   const usable = rows.filter(({ available }) => available);
   const awaited = rows.find(({ storage }) => storage === repaired?.storage && (repaired.node ?? node) === node);

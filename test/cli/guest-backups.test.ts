@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestSpec, StorageSpec } from '../../sim/world/spec.ts';
+import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const dayMs = 86_400_000;
@@ -125,4 +126,61 @@ test('the plan announces the freeze of a container whose volume has no snapshots
     interruptions.map(({ vmid, effect }) => [vmid, effect]),
     [[121, 'freeze']],
   );
+});
+
+async function pauseAfterBackup(): Promise<SimulatedProgram> {
+  const program = await makeProgram('{ snapshot: true, backup: usb }');
+  program.onRunEvent = (event) => {
+    if (event.type === 'step.done' && event.step.endsWith('/vzdump')) void sendControlRequest(program.disk.open(), 'pause');
+  };
+  await program.runs();
+  program.onRunEvent = () => undefined;
+  assert.deepEqual(listActions(program), ['backup']);
+  return program;
+}
+
+test('a backup that has aged during a pause is replaced before the upgrade', async () => {
+  const program = await pauseAfterBackup();
+  await program.clock.pass(2 * dayMs);
+  await program.calls(['resume']);
+  await program.ends();
+  assert.deepEqual(listActions(program), ['backup', 'backup', 'upgrade']);
+  assert.equal(listBackups(program).length, 1);
+});
+
+test('a guest is left unchanged if its backup storage was changed during a pause', async () => {
+  const program = await pauseAfterBackup();
+  program.config = program.config.replace('usb', 'local');
+  await program.calls(['resume']);
+  await program.ends();
+  assert.deepEqual(listActions(program), ['backup']);
+  assert.match(await readText(program, 'status'), /planned without the backup to local that the configuration now asks for/);
+});
+
+test('a run that is killed during a backup takes that backup over', async () => {
+  const program = await makeProgram('{ snapshot: true, backup: usb }', { backupMs: 20 * 60_000 });
+  const begun = new Promise<void>((resolve) => program.world.log.listen(({ event }) => event.type === 'backup.started' && resolve()));
+  assert.ok(await program.runsUntil(['run', '--service'], begun));
+  program.killService();
+  await program.clock.pass(5 * 60_000);
+  assert.equal(await program.runs(), 0, program.log);
+  assert.deepEqual(listActions(program), ['backup', 'upgrade']);
+});
+
+test('a backup that has aged while the run was down is replaced before the upgrade', async () => {
+  const program = await makeProgram('{ snapshot: true, backup: usb }');
+  const begun = new Promise<void>((resolve) => program.world.log.listen(({ event }) => event.type === 'backup.started' && resolve()));
+  assert.ok(await program.runsUntil(['run', '--service'], begun));
+  program.killService();
+  await program.clock.pass(2 * dayMs);
+  await program.runs();
+  assert.deepEqual(listActions(program), ['backup', 'backup', 'upgrade']);
+});
+
+test('the backup of a guest is turned off by false, no or off', async () => {
+  for (const word of ['false', 'no', 'off'])
+    assert.doesNotMatch(
+      await readText(await makeProgram(`{ backup: usb }, media: { backup: ${word} }, wiki: false`), 'plan'),
+      /backup to|its backup/,
+    );
 });

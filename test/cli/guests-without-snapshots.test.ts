@@ -35,15 +35,15 @@ test('skips such guests with the reason, and patches the others', async () => {
   assert.match(await show('updates --refresh media'), /next run skips it: Proxmox VE cannot take its snapshot/);
 });
 
-test('does not ask about a guest whose storage always has snapshots', async () => {
+test('does not ask about a guest with a bind mount, or whose storage always has snapshots', async () => {
   const { program, show } = await createProgram();
   await show('plan');
   const paths = program.commands.flatMap(({ command }) => command.argv.filter((word) => word.endsWith('/feature')));
-  assert.deepEqual([...new Set(paths)], ['/nodes/pve1/lxc/201/feature', '/nodes/pve1/lxc/202/feature']);
+  assert.deepEqual([...new Set(paths)], ['/nodes/pve1/lxc/201/feature']);
 });
 
 test('patches them once the advice is followed', async () => {
-  const { program, listUnpatched } = await createProgram('raw: { snapshot: false }, media: { snapshot: false }');
+  const { program, listUnpatched } = await createProgram('raw: { snapshot: false }, media: { snapshot: if-possible }');
   assert.equal(await program.runs(), 0);
   assert.deepEqual(listUnpatched(), []);
 });

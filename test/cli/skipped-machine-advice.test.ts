@@ -28,11 +28,12 @@ test('does not advise waiting for a backup of which only the lock is left', asyn
   );
 });
 
-test('a guest that takes snapshot from a broader selector gets the whole entry that turns it off', async () => {
+test('a guest that takes snapshot from a broader selector gets whole entries that get it patched', async () => {
   const guests = { 120: { ...wiki, config: { mp0: '/srv,mp=/srv' } } };
   assert.equal(
     await findRemedy('ct 120 (wiki)', { guests }, 'guests: { patch: { all: { snapshot: true } } }'),
-    'set snapshot: false for this guest, with guests.patch.120: { name: wiki, snapshot: false }',
+    'set backup: shared for this guest, with guests.patch.120: { name: wiki, backup: shared }; ' +
+      'or set snapshot: if-possible for this guest, with guests.patch.120: { name: wiki, snapshot: if-possible }',
   );
 });
 

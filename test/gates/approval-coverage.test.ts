@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listUnapprovedWork } from '../../src/gates/approval-coverage.ts';
 import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import type { PlannedBackup } from '../../src/model/plan/step.ts';
 import {
   buildMachineStep,
   buildNodeStep,
@@ -16,6 +17,10 @@ const node = (changes: Partial<NodePlan>, ...kinds: readonly string[]): Plan =>
 const guest = (changes: Partial<MachinePlan>, ...kinds: readonly string[]): Plan =>
   buildTestPlan({ machines: [buildTestMachinePlan({ steps: kinds.map((kind) => buildMachineStep(`guests:${kind}`)), ...changes })] });
 const hook = (subject: string): Plan => buildTestPlan({ hooks: [{ name: 'pool', subjects: [subject], before: ['/bin/a'] }] });
+const withBackup = (changes: Partial<PlannedBackup> = {}): Plan => {
+  const backup = { storage: 'usb', leftOut: ['mp0 (/srv)'], ...changes };
+  return guest({ steps: [{ ...buildMachineStep('guests:vzdump'), backup }, buildMachineStep('guests:upgrade')] });
+};
 const noPackages = { set: buildPackageSet({ changes: [] }) };
 const mayRestart = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
 
@@ -42,6 +47,17 @@ const cases: readonly (readonly [change: string, approved: Plan, plan: Plan, wor
   ['a further step', guest({}, 'upgrade'), guest({}, 'upgrade', 'agent'), ['ct 201 (dns): has further steps: agent']],
   ['a dropped snapshot', guest({}, 'snapshot', 'upgrade'), guest({}, 'upgrade'), ['ct 201 (dns): no longer gets a snapshot']],
   ['a snapshot that is dropped with the upgrade', guest({}, 'snapshot', 'upgrade', 'restart'), guest({}, 'restart'), []],
+  ['a backup that leaves less out', withBackup(), withBackup({ leftOut: [] }), []],
+  ['a backup that leaves more out', withBackup({ leftOut: [] }), withBackup(), ['ct 201 (dns): its backup now leaves out mp0 (/srv)']],
+  ['a dropped backup', withBackup(), guest({}, 'upgrade'), ['ct 201 (dns): no longer gets a backup']],
+  ['a backup to another storage', withBackup(), withBackup({ storage: 'nas' }), ['ct 201 (dns): is backed up to nas']],
+  ['a further freeze', withBackup(), withBackup({ freeze: 'copy' }), ['ct 201 (dns): is frozen for its backup']],
+  [
+    'a backup in place of a snapshot',
+    guest({}, 'snapshot', 'upgrade'),
+    withBackup(),
+    ['ct 201 (dns): no longer gets a snapshot', 'ct 201 (dns): is backed up to usb'],
+  ],
   ['a dropped hook', hook('pve2'), buildTestPlan(), ['hook pool: no longer runs']],
   ['a hook that is dropped with its guest', hook('vm 101 (db)'), buildTestPlan(), []],
 ];

@@ -13,8 +13,10 @@ import {
 import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../src/model/guests/backup.ts';
 import type { GuestKind } from '../../src/model/guests/guest.ts';
+import { isGatedStep } from '../../src/model/plan/step-disruption.ts';
 import { gib } from '../../src/model/text/format.ts';
 import { guest, node } from '../builders.ts';
+import { buildMachineStep } from '../plan-builders.ts';
 
 const row = (storage: string, plugin: string, more: Partial<StorageFacts> = {}): StorageFacts => ({
   ...{ node: 'pve1', storage, plugin, shared: false, available: true, content: ['backup'] },
@@ -98,4 +100,10 @@ test('deletes an earlier backup only if its journal confirms it and no failed up
   assert.equal(judge([{ ...made, volume: 'usb:b' }]), 'keep');
   assert.equal(judge([{ ...made, isStillNeeded: true }]), 'keep');
   assert.equal(judge([made, { ...made, run: 'second', isStillNeeded: true }]), 'keep');
+});
+
+test('the disruption gate is asked only about a backup that freezes the guest for a copy', () => {
+  const isGated = (freeze: 'moment' | 'copy') =>
+    isGatedStep({ ...buildMachineStep('guests:vzdump'), backup: { storage: 'usb', leftOut: [], freeze } });
+  assert.deepEqual([isGated('moment'), isGated('copy')], [false, true]);
 });

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { parseServiceCheck } from '../../model/network/service-check.ts';
 import { parseUpdateSetting } from '../../model/recipes/update-setting.ts';
+import { parseBoolean } from '../parsing/boolean-text.ts';
 import { secretSourceSchema } from './receivers.ts';
 import { rebootModes } from './nodes.ts';
 import {
@@ -40,7 +41,14 @@ const snapshotSchema = z.union([z.boolean(), z.literal('keep'), z.literal('if-po
   error: 'must be true, false, keep or if-possible',
 });
 const backupRequirement = 'must be the id of a storage, such as usb-backup, or false';
-const backupSchema = z.union([z.literal(false), z.string().regex(/^[a-z][\w.-]*$/i, backupRequirement)], { error: backupRequirement });
+const backupStorageSchema = z
+  .string()
+  .regex(/^[a-z][\w.-]*$/i, backupRequirement)
+  // These words are meant as a switch.
+  .refine((text) => !/^(none|never|always|auto|if-possible)$/i.test(text) && parseBoolean(text) !== true, backupRequirement);
+const backupSchema = z
+  .union([z.literal(false), backupStorageSchema], { error: backupRequirement })
+  .overwrite((value) => (parseBoolean(value) === false ? false : value));
 
 /** Entries under `guests.patch` have these settings too. */
 export const machineSettingKeys = {

@@ -7,7 +7,7 @@ import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../run-context.ts';
 import { hasMachineChanged, isUpgradeStep } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
-import { isAtOrAfter } from '../../model/time/age.ts';
+import { isAtOrAfter, measureAge } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
 
 const preparationKinds: readonly string[] = ['quiet', 'shut-guests', 'close'];
@@ -30,13 +30,18 @@ export function listStepsToRepeatBefore(next: MachineStep, context: RunContext):
   return getMachinePatchSteps(next.node, context.state()).upgrade.filter((step) => repeated.some(({ id }) => id === step.id));
 }
 
+/** A crash or a long wait can delay the upgrade as much as a pause. */
+const maxUncheckedBackupMs = 30 * 60_000;
+
 function listBackupsToRepeat(next: MachineStep, context: RunContext): readonly MachineStep[] {
   const state = context.state();
   if (!isUpgradeStep(next) || hasMachineChanged(next.node, state)) return [];
   return getMachinePatchSteps(next.node, state).upgrade.filter(({ id, backup }) => {
     const stepState = state.steps.get(id);
     if (backup === undefined || stepState?.status !== 'done') return false;
-    return state.pauses.some(({ startedAtMs }) => isAtOrAfter(readTimeline(context), startedAtMs, stepState.startedAtMs));
+    const timeline = readTimeline(context);
+    const wasPaused = state.pauses.some(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, stepState.endedAtMs));
+    return wasPaused || measureAge(timeline, stepState.endedAtMs).ms > maxUncheckedBackupMs;
   });
 }
 

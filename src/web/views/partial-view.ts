@@ -4,6 +4,7 @@
  * Logs, findings, reasons and error messages can name any machine in any wording, so they cannot be filtered reliably. These views leave them
  * out, and are built only from names, counts and states that belong to a node or guest that the account may audit.
  */
+import { findPlannedBackup } from '../../model/plan/protection.ts';
 import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { pluralize } from '../../model/text/format.ts';
@@ -156,8 +157,10 @@ function renderPlanMachines({ nodePlans, machines = [], manualNode }: Plan, perm
     const guest = findGuestOfMachinePlan(machine);
     if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
     const restart = findOwnRestart(machine);
+    const planned = findPlannedBackup(machine);
+    const backup = planned === undefined ? '' : planned.freeze === 'copy' ? ', backup that freezes it' : ', backup';
     const suffix = restart === undefined ? '' : restart.certainty === 'certain' ? ', restart' : ', may restart';
-    return { name: machine.node, text: `${machine.set === undefined ? 'is updated' : countPackages(machine.set)}${suffix}` };
+    return { name: machine.node, text: `${machine.set === undefined ? 'is updated' : countPackages(machine.set)}${backup}${suffix}` };
   });
   const additional = nodePlans.flatMap((nodePlan) =>
     listAdditionalDisruptedGuests(nodePlan)

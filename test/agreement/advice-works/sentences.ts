@@ -172,7 +172,7 @@ const configurationSentences: readonly Sentence[] = [
     (site, { problem }) => editSetting(site, ['guests', 'patch', /guests\.patch\.(\S+)/.exec(problem.evidence)?.[1] ?? ''], false),
   ],
   [
-    /set snapshot: false for this guest, with guests\.patch\.\d+: (\{.*?\})/,
+    /set (?:snapshot|backup): \S+ for this guest, with guests\.patch\.\d+: (\{.*?\})/,
     (site, reading) => editSetting(site, getEntryPath(site, reading), parse(reading.words[0] ?? '')),
   ],
   [
@@ -184,7 +184,10 @@ const configurationSentences: readonly Sentence[] = [
     },
   ],
   [/set (deactivate_\w+): true to .*? during the run/, (site, { words }) => editSetting(site, words, true)],
-  [/set snapshot: false for this guest/, (site, reading) => editSetting(site, [...getEntryPath(site, reading), 'snapshot'], false)],
+  [
+    /set (snapshot|backup): (\S+) for this guest/,
+    (site, reading) => editSetting(site, [...getEntryPath(site, reading), reading.words[0] ?? ''], parse(reading.words[1] ?? '')),
+  ],
   [
     /if this is the right guest, change the entry to \d+: (\S+)/,
     (site, reading) => editSetting(site, [...getEntryPath(site, reading), 'name'], reading.words[0]),

@@ -11,14 +11,14 @@ import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
-import { formatUnlockCommand } from '../../../model/guests/guest.ts';
+import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { hasLostRaceForNode } from '../clients/vzdump.ts';
 import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../rollback/snapshot-repair.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../steps/define-step.ts';
-import { readGuestJob } from '../steps/guest-jobs.ts';
+import { isGuestStopped, readGuestJob } from '../steps/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */
@@ -34,9 +34,10 @@ const taskListDelayMs = 30_000;
  * Waits here instead of in vzdump, where neither a request to pause nor the end of the window could stop the backup from starting.
  *
  * @returns True if it had to wait.
- * @throws PauseError if the task does not end, or the guest has a lock that no task holds.
+ * @throws PauseError if the task does not end, or the guest stays stopped or locked.
  */
 export function waitForOtherTasks(step: MachineStep, context: RunContext): Promise<boolean> {
+  const { deadlines } = context.runtime.config;
   let hasWaited = false;
   const giveUp = (why: string, remedy: string) => (): never => {
     throw createBackupFailure(step, 'was not started', { why, remedy });
@@ -48,8 +49,14 @@ export function waitForOtherTasks(step: MachineStep, context: RunContext): Promi
     const { name: node } = hostShell.host;
     const task = await findCompetingTask(node, guest.vmid, context);
     const { lock } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
-    if (task === undefined && lock === undefined) return { value: hasWaited };
+    const isFree = task === undefined && lock === undefined;
+    if (isFree && !(await isGuestStopped(hostShell, guest))) return { value: hasWaited };
     hasWaited = true;
+    // A node that has just booted would not start a guest that a backup has locked.
+    if (isFree) {
+      const onTimeout = giveUp('the guest is not running', `on ${node}: ${getGuestCliTool(guest.kind)} start ${guest.vmid}`);
+      return { waitingFor: 'the guest to start', timeoutMs: minutesToMs(deadlines.rejoin), onTimeout };
+    }
     if (task === undefined) {
       const remedy = `make sure that no task is running for it, then on ${node}: ${formatUnlockCommand(guest)}`;
       return { waitingFor: 'its lock to go', timeoutMs: taskListDelayMs, onTimeout: giveUp(`the guest is locked (${lock})`, remedy) };
@@ -57,8 +64,8 @@ export function waitForOtherTasks(step: MachineStep, context: RunContext): Promi
     const what = `${task.type === 'vzdump' ? 'another backup' : `task ${task.type}`} on ${task.node}`;
     return { waitingFor: `${what} to finish`, onTimeout: giveUp(`${what} is still running`, 'wait for the task to finish') };
   };
-  const timeoutMs = minutesToMs(context.runtime.config.deadlines.drain);
-  const notice = { subject: step.node, afterMs: 60_000, cleared: 'that task has finished' };
+  const timeoutMs = minutesToMs(deadlines.drain);
+  const notice = { subject: step.node, afterMs: 60_000, cleared: 'the backup can start' };
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 10_000, maxPollMs: 30_000, notice, poll }, context);
 }
 
@@ -108,8 +115,8 @@ export async function removeBackupLeftovers(
       return repairSnapshotLeftovers(step, tool, temporarySnapshot, leftovers, context);
     }
     case 'snapshot':
-      // The guest's next backup removes a snapshot that cannot be deleted now.
-      if (tool.job.kind === 'failed') return undefined;
+      // The lock of the deletion could keep the guest from starting. Its next backup removes a snapshot that is left.
+      if (tool.job.kind === 'failed' || (await isGuestStopped(hostShell, guest))) return undefined;
       await startSystemdJob(hostShell, tool.unit, deleteSnapshotArgv(guest, temporarySnapshot));
       return isRepairing;
   }

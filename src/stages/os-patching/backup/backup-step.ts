@@ -5,9 +5,11 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { backupUnitName } from '../../../clients/linux/unit-names.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
   StepNotStartedError,
   UnreadableStateError,
@@ -27,11 +29,13 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { mib } from '../../../model/text/format.ts';
+import { measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
 import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
+import { getStepStartMs } from '../steps/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 
@@ -130,10 +134,13 @@ async function probeBackup(step: MachineStep, context: RunContext): Promise<Step
   }
   const existing = await listGuestBackups(step, context);
   const made = job.kind === 'succeeded' ? findNewest(existing.filter((backup) => findRunInBackupNotes(backup) === run)) : undefined;
-  const backup = findRecent((await readGuest(step, context)).guest, existing, context) ?? made;
+  // A backup may take longer than `backups.newest` allows it to be old, but the run may also have been down for days since it ended.
+  const stepAgeMs = measureAge(readTimeline(context), getStepStartMs(step, context)).ms;
+  const isFresh = stepAgeMs <= 2 * minutesToMs(context.runtime.config.deadlines.drain);
+  const backup = findRecent((await readGuest(step, context)).guest, existing, context) ?? (isFresh ? made : undefined);
   if (job.kind === 'succeeded') await removeSystemdJob(hostShell, unit, job.kind);
   if (backup !== undefined) return { yes: true, detail: backup.volume };
   const evidence = `storage ${getPlannedBackup(step).storage} lists no new backup of the guest`;
-  if (job.kind === 'absent') return { yes: false, evidence, again: true };
+  if (job.kind === 'absent' || made !== undefined) return { yes: false, evidence, again: true };
   throw createBackupFailure(step, 'is missing', { why: evidence, remedy: "check the guest's task log in Proxmox VE" });
 }

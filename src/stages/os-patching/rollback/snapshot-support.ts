@@ -1,9 +1,11 @@
-/** Keeps a guest out of the plan if it needs a snapshot that Proxmox VE cannot take. Its failure would keep other guests from starting. */
+/** Finds out while planning whether Proxmox VE can snapshot a guest. A snapshot that fails would keep other guests from starting. */
+import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
+import { chooseBackupStorage } from '../../../gates/backups.ts';
 import { pluginsWithSnapshots } from '../../../gates/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
@@ -23,21 +25,30 @@ export async function findSnapshotObstacle(
   const doubtful = listDoubtfulVolumes(guest, cluster);
   const host = getGuestCommandTarget(guest, cluster, config).through?.node;
   if (doubtful.length === 0 || host === undefined) return undefined;
-  if (valueOrDefault(await tryQuery({ shell, host }, snapshotSupportQuery(guest.node, guest)), true)) return undefined;
-  const hostPaths = doubtful.filter(({ storage }) => storage === undefined).map(({ key }) => key);
-  const withoutSnapshot = suggestNoSnapshot(guest, config);
+  const hostPaths = doubtful.filter((volume) => volume.storage === undefined).map(({ key }) => key);
+  // A host path never has snapshots (`volume_has_feature` in PVE::Storage).
+  if (hostPaths.length === 0 && (await maySupportSnapshots({ shell, host }, guest))) return undefined;
+  const storage = chooseBackupStorage(guest.node, valueOrDefault(cluster.storages, []), undefined);
+  const options = [...(storage === undefined ? [] : [`backup: ${storage}`]), 'snapshot: if-possible'];
+  const withoutSnapshot = options.map((setting) => suggestSetting(guest, setting, config)).join('; or ');
   return hostPaths.length > 0
     ? { why: `Proxmox VE cannot take its snapshot, because of the host path in ${formatShortList(hostPaths)}`, remedy: withoutSnapshot }
     : {
-        why: `Proxmox VE cannot take its snapshot on storage ${formatShortList([...new Set(doubtful.flatMap(({ storage }) => storage ?? []))])}`,
+        why: `Proxmox VE cannot take its snapshot on storage ${formatShortList([...new Set(doubtful.flatMap((volume) => volume.storage ?? []))])}`,
         remedy: `move its disks to a storage that supports snapshots, or ${withoutSnapshot}`,
       };
 }
 
+async function maySupportSnapshots(node: HostShell, guest: GuestFacts): Promise<boolean> {
+  const ask = () => tryQuery(node, snapshotSupportQuery(guest.node, guest));
+  const answer = await ask();
+  return valueOrDefault(answer.known ? answer : await ask(), true);
+}
+
 /** A guest that takes `snapshot` from a broader selector needs an entry of its own, and that must have its name. */
-function suggestNoSnapshot({ vmid, name }: GuestFacts, config: Config): string {
+function suggestSetting({ vmid, name }: GuestFacts, setting: string, config: Config): string {
   const hasSettings = typeof config.guests.patch[vmid] === 'object' || findMachineConfigByVmid(config, vmid) !== undefined;
-  return `set snapshot: false for this guest${hasSettings ? '' : `, with guests.patch.${vmid}: { name: ${name}, snapshot: false }`}`;
+  return `set ${setting} for this guest${hasSettings ? '' : `, with guests.patch.${vmid}: { name: ${name}, ${setting} }`}`;
 }
 
 function listDoubtfulVolumes({ config, node }: GuestFacts, { storages }: ClusterState): readonly GuestVolume[] {
