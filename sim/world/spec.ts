@@ -292,6 +292,8 @@ export interface UpdateCommandSpec {
   readonly breaks?: readonly string[];
   /** The command installs all pending packages, as many community scripts do. With `without-pins` it drops its environment first. */
   readonly upgrades?: 'all' | 'without-pins';
+  /** The one `update` setting that updates the machine's application. Any other exits with 0 and changes nothing. */
+  readonly updatedBy?: string;
   /** The command creates `/run/reboot-required`. */
   readonly requestsReboot?: boolean;
 }

@@ -151,7 +151,10 @@ export class TaskReader {
         await clock.drive(clock.sleep(Number(seconds) * 1000));
       },
     ],
-    [/^qm (shutdown|start) (\d+)$/, ([verb = '', vmid = '']) => this.runOnNode(this.world.guest(Number(vmid)).node, ['qm', verb, vmid])],
+    [
+      /^(qm|pct) (shutdown|start) (\d+)$/,
+      ([tool = '', verb = '', vmid = '']) => this.runOnNode(this.world.guest(Number(vmid)).node, [tool, verb, vmid]),
+    ],
     [
       /^jq -r '?([^']+?)'?(?: (\S+\.json))?$/,
       ([filter = '', file], input) =>

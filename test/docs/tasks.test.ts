@@ -10,6 +10,7 @@ import type { World } from '../../sim/world/world.ts';
 import { skipUnlessInstalled } from '../required-programs.ts';
 import { changeSite, type SiteChanges } from '../sites/change-site.ts';
 import { readSite, type SiteName } from '../sites/sites.ts';
+import { addApplications, listOutdatedContainers, watchProtections } from './container-applications.ts';
 import { readTasks, type Block } from './task-blocks.ts';
 import { TaskReader } from './task-reader.ts';
 
@@ -133,6 +134,61 @@ testTask('Patch all containers, with snapshots', {
       assert.match(result, /vaultwarden\).*rolled back/);
       assert.ok(isRunningService(reader.world, 112, 'vaultwarden.service'));
       assert.deepEqual(countPendingIn(reader.world, 111, 112, 131), [0, 2, 0]);
+    },
+  },
+});
+
+testTask('Patch all containers and their applications', {
+  site: 'single-node',
+  async asWritten(start) {
+    const [config] = tasks.get('Patch all containers and their applications') ?? [];
+    assert.ok(config?.kind === 'config' && config.text.trim().split('\n').length <= 6);
+    const reader = start(addApplications());
+    await reader.follow(1);
+    const { world } = reader;
+    const ownBackups = world.backups.all;
+    const protections = watchProtections(world);
+    const [, plan = '', result = ''] = await reader.follow(2);
+    assert.match(plan, /media\).* backup to usb-backup first.* not in the backup: mp0 \(\/mnt\/tank\/films\)/);
+    assert.equal(world.guests.all.filter(({ kind }) => kind === 'lxc').length, 25);
+    assert.deepEqual(listOutdatedContainers(world), []);
+    assert.doesNotMatch(result, /remaining/);
+    const withoutSnapshot = [...protections].filter(([, protection]) => protection !== 'snapshot');
+    assert.equal(protections.size, 25);
+    assert.deepEqual(Object.fromEntries(withoutSnapshot), {
+      media: 'backup by proxroll',
+      downloads: 'backup by user',
+      audiobooks: 'backup by proxroll',
+      syncthing: 'backup by proxroll',
+      cameras: 'backup by proxroll',
+    });
+    assert.equal(ownBackups.filter(({ kind, storage }) => kind === 'lxc' && storage === 'usb-backup').length, 25);
+    assert.deepEqual(
+      world.backups.all.filter(({ owner }) => owner === 'user'),
+      ownBackups,
+    );
+    assert.deepEqual(
+      world.guests.all.filter(({ lock, snapshots }) => lock !== undefined || snapshots.length > 0),
+      [],
+    );
+  },
+  failures: {
+    async 'when the update of one with a bind mount fails'(start) {
+      const reader = start(addApplications({ 121: { exitCode: 1, breaks: ['jellyfin.service'] } }));
+      await reader.follow(1);
+      const { world } = reader;
+      const ownBackups = world.backups.all;
+      await reader.follow(2, [0, 0, 6]);
+      assert.deepEqual(listOutdatedContainers(world), ['media']);
+      assert.equal(isRunningService(world, 121, 'jellyfin.service'), false, 'nothing is restored');
+      const backup = world.backups.all.find(({ vmid, owner }) => vmid === 121 && owner === 'proxroll') ?? assert.fail('no backup');
+      const status = await reader.type('proxroll status', 6);
+      assert.ok(status.includes(`pct restore NEW_VMID ${world.backups.getVolid(backup)} --storage local-zfs`), status);
+      assert.doesNotMatch(status, /--force/);
+      assert.deepEqual(
+        world.backups.all.filter(({ owner }) => owner === 'user'),
+        ownBackups,
+      );
     },
   },
 });

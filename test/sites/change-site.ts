@@ -1,6 +1,6 @@
 /** Varies a reference site for one test. */
 import assert from 'node:assert/strict';
-import type { GuestSpec, NodeSpec, OsSpec } from '../../sim/world/spec.ts';
+import type { GuestSpec, NodeSpec, OsSpec, StorageSpec } from '../../sim/world/spec.ts';
 import type { Site } from './sites.ts';
 
 export interface SiteChanges {
@@ -10,11 +10,16 @@ export interface SiteChanges {
   readonly nodes?: Readonly<Record<string, NodeSpec>>;
   readonly guests?: Readonly<Record<number, Partial<GuestSpec>>>;
   readonly systems?: Readonly<Record<number, OsSpec>>;
+  /** Further storages, or replacements. */
+  readonly storages?: Readonly<Record<string, StorageSpec>>;
+  /** Starts with an empty configuration instead of the owner's. */
+  readonly isUnconfigured?: true;
   /** Lines to append to the configuration. */
   readonly config?: string;
 }
 
-export function changeSite(site: Site, { due, nodes = {}, guests = {}, systems = {}, config }: SiteChanges): Site {
+export function changeSite(site: Site, changes: SiteChanges): Site {
+  const { due, nodes = {}, guests = {}, systems = {}, storages, isUnconfigured, config } = changes;
   const known = new Set(Object.keys({ ...site.world.nodes, ...site.world.guests }));
   for (const name of [...(due ?? []), ...Object.keys({ ...nodes, ...guests, ...systems })])
     assert.ok(known.has(name), `${site.name} has no node or guest ${name}`);
@@ -26,9 +31,15 @@ export function changeSite(site: Site, { due, nodes = {}, guests = {}, systems =
     const system = systems[Number(vmid)];
     return [vmid, { ...guest, ...guests[Number(vmid)], ...(system === undefined ? {} : { inside: { ...guest.inside, ...system } }) }];
   });
+  const ownConfig = isUnconfigured ? '' : site.config;
   return {
     ...site,
-    world: { ...site.world, nodes: Object.fromEntries(changedNodes), guests: Object.fromEntries(changedGuests) },
-    config: config === undefined ? site.config : `${site.config}${config}\n`,
+    world: {
+      ...site.world,
+      nodes: Object.fromEntries(changedNodes),
+      guests: Object.fromEntries(changedGuests),
+      ...(storages && { storages: { ...site.world.storages, ...storages } }),
+    },
+    config: config === undefined ? ownConfig : `${ownConfig}${config}\n`,
   };
 }

@@ -5,11 +5,15 @@ import type { SimNode } from '../../hosts/node.ts';
 import { SimProcess, type SimProgram } from '../../hosts/process.ts';
 import { applyPackageInstall } from '../../packages/apt.ts';
 import { parsePreferences, resolveUpgrade } from '../../packages/resolver.ts';
+import type { UpdateCommandSpec } from '../../world/spec.ts';
 
 export const simulatedUpdateJobScripts: ReadonlyMap<string, SimProgram> = new Map([
   [startUpdateJobScript, startUpdateJob],
   [updateJobStateScript, printUpdateJobState],
 ]);
+
+/** A successful update of the application creates this file, so a rollback undoes it. */
+export const updatedApplicationFile = '/opt/application/updated';
 
 const supervisorName = 'supervise-update';
 
@@ -24,7 +28,9 @@ function startUpdateJob({ world, node, argv }: SimProcess): number {
   const command = describeCommand(job, code, script);
   world.log.recordCommand({ action: 'update-command', machine: node.name });
   world.log.record({ type: 'update-command', machine: node.name, job, command });
-  void superviseCommand(new SimProcess(world, node, [supervisorName, job], ''), job, Number(timeoutS) * 1000, aptPreferences);
+  const { updatedBy = command } = node.updateCommand;
+  const process = new SimProcess(world, node, [supervisorName, job], '');
+  void superviseCommand(process, updatedBy === command ? node.updateCommand : {}, Number(timeoutS) * 1000, aptPreferences);
   return 0;
 }
 
@@ -38,9 +44,15 @@ function describeCommand(job: string, code: string, script: string): string {
 }
 
 /** If the machine goes down meanwhile, the job leaves no result. */
-async function superviseCommand(process: SimProcess, job: string, timeoutMs: number, aptPreferences: string): Promise<void> {
+async function superviseCommand(
+  process: SimProcess,
+  behaviour: UpdateCommandSpec,
+  timeoutMs: number,
+  aptPreferences: string,
+): Promise<void> {
   const { node, world } = process;
-  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [], upgrades, requestsReboot = false } = node.updateCommand;
+  const [, job = ''] = process.argv;
+  const { forMs = 60_000, exitCode = 0, prints = [], breaks = [], upgrades, requestsReboot = false, updatedBy } = behaviour;
   node.files.set(`${job}/log`, prints.map((line) => `${line}\n`).join(''));
   node.processes.add(process);
   const hasEnded = await process.wait(Math.min(forMs, timeoutMs));
@@ -55,6 +67,7 @@ async function superviseCommand(process: SimProcess, job: string, timeoutMs: num
     world.log.record({ type: 'update-command.upgraded', machine: node.name, installed, readsPins });
   }
   node.files.set(`${job}/result`, forMs > timeoutMs ? 'timed-out' : `exited ${exitCode}`);
+  if (updatedBy !== undefined && exitCode === 0 && forMs <= timeoutMs) node.files.set(updatedApplicationFile, '');
   if (requestsReboot) node.rebootRequired = [...new Set([...node.rebootRequired, 'application'])];
   breakApplications(node, breaks);
 }
