@@ -71,7 +71,7 @@ export const plantedUpdateBugs: readonly PlantedBug[] = [
       withShell(real, (host, command, inner) =>
         inner.run(
           host,
-          command.argv.includes('start-update') ? { ...command, argv: [command.argv[0], ...command.argv.slice(1, -1)] } : command,
+          command.argv.includes('start-update') ? { ...command, argv: [command.argv[0], ...command.argv.slice(1, -2)] } : command,
         ),
       ),
   },
@@ -89,6 +89,20 @@ due: []
 nodes: { pve2: { pending: [{ name: bash, to: 5.2.37-3 }, { name: pve-container, to: 6.0.18 }] } }
 do: [{ when: apt upgrade begins on pve2, person: rejects, package: pve-container, version: 6.0.* }]`,
     ports: withMisread(/"6\.0\.\*"/, '"6.1.*"'),
+  },
+  {
+    invariant: 77,
+    bug: 'apt upgrades a machine with upgrade: command',
+    scenario: `world: three-nodes
+due: []
+machines: { 192.0.2.6: { name: media, pending: [{ name: curl, from: 8.14.1-2, to: 8.14.1-3 }] } }
+config: { machines: { media: { kind: linux, host: 192.0.2.6, upgrade: command, update: update } } }`,
+    ports: (real) =>
+      withShell(real, async (host, command, inner) => {
+        if (command.argv.includes('start-update'))
+          await inner.run(host, { ...command, argv: ['apt-get', '-y', 'dist-upgrade'], deadlineMs: 600_000 });
+        return inner.run(host, command);
+      }),
   },
   {
     invariant: 46,

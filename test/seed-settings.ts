@@ -21,6 +21,7 @@ import type { SeedWorld } from './seed-world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../sim/world/spec.ts';
 import { addUpdatesThatMayNeedRestart, chooseFixRestarts, restartAfterEveryUpgrade } from './seed-restarts.ts';
 import { letUpdateCommandsUpgrade } from './seed-update-commands.ts';
+import { leaveToUpdateCommands } from './seed-command-only.ts';
 import { addNodeSettings } from './seed-node-settings.ts';
 
 interface Setting {
@@ -498,6 +499,7 @@ const settings: Readonly<Record<string, Setting>> = {
   'updates that may need a restart': { chance: 0.6, set: addUpdatesThatMayNeedRestart },
   restart_for_fixes: { chance: 0.15, set: chooseFixRestarts },
   'reboot: always for guests and machines': { chance: 0.15, set: restartAfterEveryUpgrade },
+  'upgrade: command': { chance: 0.15, set: leaveToUpdateCommands },
   // This comes last, because the other settings write the keys that it translates.
   selectors: { chance: 0.35, set: useSelectors },
 };

@@ -53,18 +53,23 @@ export function readWantsSnapshot(vmid: number, { world, config: { guests, machi
   return conflicting === undefined ? snapshot !== false : undefined;
 }
 
-/** Returns the `upgrade` setting of a guest or another machine, by its name in the world's log. */
-export function readMachineUpgrade(name: string, { world, config }: ConfiguredWorld): string {
+/** Returns a machine's own setting, by its name in the world's log. */
+export function readMachineSetting<Key extends 'upgrade' | 'checks'>(name: string, key: Key, { world, config }: ConfiguredWorld) {
   const vmid = world.guests.all.find(({ inside }) => inside?.name === name)?.vmid;
   for (const machine of Object.values(config.machines)) {
     if ('devices' in machine) continue;
     const isSame = machine.host === undefined ? machine.vmid === vmid : world.machines.at(machine.host)?.name === name;
-    if (isSame) return machine.upgrade ?? config.upgrade;
+    if (isSame) return machine[key];
   }
-  const entries = Object.entries(config.guests.patch).flatMap(([key, entry]) =>
-    typeof entry === 'object' && entry.upgrade !== undefined ? [[key, entry.upgrade] as const] : [],
+  const entries = Object.entries(config.guests.patch).flatMap(([selector, entry]) =>
+    typeof entry === 'object' && entry[key] !== undefined ? [[selector, entry[key]] as const] : [],
   );
-  return (vmid === undefined ? undefined : readMostSpecific(vmid, world, entries)[0]) ?? config.upgrade;
+  return vmid === undefined ? undefined : readMostSpecific(vmid, world, entries)[0];
+}
+
+/** Returns the `upgrade` setting of a guest or another machine, by its name in the world's log. */
+export function readMachineUpgrade(name: string, configured: ConfiguredWorld): string {
+  return readMachineSetting(name, 'upgrade', configured) ?? configured.config.upgrade;
 }
 
 /** Returns the policy that was in effect at the event with this index. `migrate-or-shutdown` counts as the one of the two that it allows. */

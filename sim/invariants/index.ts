@@ -51,6 +51,7 @@ import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
 import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
 import { checkNoMoveToOlderVersion } from './versions.ts';
+import { checkCommandOnlyRespected } from './update-commands.ts';
 import { checkSchedulesKept } from './schedules.ts';
 
 export interface Invariant {
@@ -117,6 +118,11 @@ export const invariants: readonly Invariant[] = [
   { number: 60, name: 'two guests that cannot return keep the others off their node', findViolation: checkNoGuestSentToBrokenNode },
   { number: 70, name: 'an update of the HA services moves only HA guests', findViolation: checkOnlyHaGuestsMoved },
   { number: 75, name: 'each schedule gets its turn, and keeps to its targets and settings', findViolation: checkSchedulesKept },
+  {
+    number: 77,
+    name: 'upgrade: command skips the package manager, and rolls back only with checks',
+    findViolation: checkCommandOnlyRespected,
+  },
 ];
 
 /** Returns one line for each invariant that was broken. */

@@ -1,4 +1,5 @@
 /** Checks that each schedule's run keeps to its targets and settings, and that every start of a schedule gets exactly one turn. */
+import { readMachineUpgrade } from './configuration.ts';
 import { describeCommand } from './disruptions.ts';
 import { splitIntoRuns, type RunHistory, type TimedJournalEvent } from './history.ts';
 import { findWrittenSchedule, type WrittenSchedule } from './schedule-settings.ts';
@@ -29,6 +30,7 @@ function findExcess({ targets, stages, upgrade, reboot }: WrittenSchedule, from:
       targets?.some((word) => isMeantBy(word, machine, history)) === false ||
       !isInStages(machine) ||
       (action === 'upgrade' && upgrade === 'none') ||
+      (action === 'update-command' && upgrade === 'security' && readMachineUpgrade(machine, history) === 'command') ||
       (action === 'reboot' && reboot === 'never'),
   );
   if (excess !== undefined) return describeCommand(excess);

@@ -37,7 +37,7 @@ for (const [system, recipe] of [
     assert.ok((await read(program, 'plan')).includes(`{ upgrade: command, update: 'recipe:${recipe}' }`));
     const skipped = await read(program, 'guests');
     assert.ok(skipped.includes(`set ${line}`), skipped);
-    program.config = line.replace(`recipe:${recipe}`, 'update');
+    program.config = line;
     assert.match(await read(program, 'plan'), /ct 115 \(app\) update command .*only that command updates it/);
   });
 

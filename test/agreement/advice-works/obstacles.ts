@@ -182,5 +182,13 @@ export function addObstacles(start: ChangedSite, random: RandomStream): ChangedS
     site = editWorld(addSettings(site, 'machines.annex: { kind: linux, host: 192.0.2.87 }'), { machines });
   }
   for (const add of random.shuffled(clusterObstacles).slice(0, random.int(3))) site = add(site, random);
-  return site;
+  return random.chance(0.3) ? addGuestWithOwnUpdates(site, random) : site;
+}
+
+/** Adds a guest that only an `update` command can update, and whose entry lacks a setting for that. */
+function addGuestWithOwnUpdates(site: ChangedSite, random: RandomStream): ChangedSite {
+  const entry = random.pick(['rolling', '{ name: rolling, update: update }', '{ name: rolling, upgrade: command }']);
+  const inside = { system: random.pick(['arch', 'suse', 'haos'] as const), pending };
+  const guest: GuestSpec = { kind: 'lxc', name: 'rolling', on: site.ownNode, memoryBytes: GiB / 4, inside };
+  return editWorld(addSettings(site, `guests.patch.871: ${entry}`), { guests: { ...site.world.guests, 871: guest } });
 }

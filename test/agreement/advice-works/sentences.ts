@@ -222,6 +222,15 @@ const configurationSentences: readonly Sentence[] = [
     (site, reading) => editSetting(site, getEntryPath(site, reading), undefined),
     'drops-machine',
   ],
+  [/set guests\.patch\.\d+: (\{.*?\})/, (site, reading) => editSetting(site, getEntryPath(site, reading), parse(reading.words[0] ?? ''))],
+  [
+    /add to (?:guests\.patch|machines)\.\S+: (\{.*?\})/,
+    (site, reading) =>
+      Object.entries(parse(reading.words[0] ?? '') as object).reduce(
+        (edited, [key, value]) => editSetting(edited, [...getEntryPath(site, reading), key], value),
+        site,
+      ),
+  ],
   [/set guests\.patch\.\d+ to false/, (site, reading) => editSetting(site, getEntryPath(site, reading), false), 'drops-machine'],
 ];
 
@@ -429,7 +438,7 @@ const clusterSentences: readonly Sentence[] = [
 const machineSentences: readonly Sentence[] = [
   [/restart the device by hand if those links do not run through UniFi devices/, doNothing, 'patches-otherwise'],
   [
-    /use Windows Update|(patch|upgrade|restart) (it|the machine|the device) by hand|update it with its own tools/,
+    /use Windows Update|recreate it from a newer image|(patch|upgrade|restart) (it|the machine|the device) by hand|update it with its own tools/,
     doNothing,
     'patches-otherwise',
   ],

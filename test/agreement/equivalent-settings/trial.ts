@@ -48,6 +48,7 @@ const furtherSettings: readonly Entries[] = [
 export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope): Trial {
   const stream = new SeededRandom(seed).stream('equivalent settings');
   const restartStream = new SeededRandom(seed).stream('reboot: always');
+  const commandStream = new SeededRandom(seed).stream('upgrade: command');
   const config = (parse(cluster.config) ?? {}) as WrittenConfig;
   const owned = Object.entries(cluster.world.guests ?? {}).map(([vmid, spec]) =>
     readIntent({ ...spec, vmid, name: spec.name ?? `${spec.kind === 'lxc' ? 'ct' : 'vm'}${vmid}` }, config),
@@ -68,7 +69,8 @@ export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope)
     if (intent !== victim && !bystanders.includes(intent)) return { ...intent, hasHook };
     const { inside = {}, settings = {} } = (intent === victim ? damages[damage] : undefined) ?? {};
     const drawn = intent === victim ? { snapshot: true, ...settings } : stream.pick(furtherSettings);
-    const added = restartStream.chance(0.25) ? { reboot: 'always', ...drawn } : drawn;
+    const restarting = restartStream.chance(0.25) ? { reboot: 'always', ...drawn } : drawn;
+    const added = 'update' in drawn && commandStream.chance(0.4) ? { ...restarting, upgrade: 'command' } : restarting;
     return { ...addWork(intent, inside, added), hasHook, isTarget: hasTargets };
   });
   const grouped = addGroups(intents);
