@@ -74,7 +74,13 @@ const everyMetric: Required<ClusterMetrics> = {
   ],
   nodes: [node],
   machines: [machine],
-  updates: [{ stage: 'guests', ...assessInventoryRow(buildGuestRow(100, 'web', { reading }), inventoryNowMs) }],
+  updates: [
+    { stage: 'guests', ...assessInventoryRow(buildGuestRow(100, 'web', { reading }), inventoryNowMs) },
+    {
+      stage: 'guests',
+      ...assessInventoryRow(buildGuestRow(101, 'home', { reading: buildReading({ isCommandOnly: true }) }), inventoryNowMs),
+    },
+  ],
 };
 
 export async function renderMetricsPage(): Promise<string> {

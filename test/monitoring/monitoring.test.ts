@@ -85,6 +85,10 @@ const figures: ClusterMetrics = {
         inventoryNowMs,
       ),
     },
+    {
+      stage: 'guests',
+      ...assessInventoryRow(buildGuestRow(101, 'home', { reading: buildReading({ isCommandOnly: true }) }), inventoryNowMs),
+    },
   ],
 };
 

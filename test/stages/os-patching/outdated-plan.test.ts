@@ -56,6 +56,13 @@ const cases: readonly (readonly [string, object, readonly MachineStep[], string 
   ['refuses it under the top-level key too', { upgrade: 'security', ...patch({ all: true }) }, [full], tooMuch],
   ["prefers the guest's own upgrade", { upgrade: 'security', ...patch({ all: { upgrade: 'full' } }) }, [full], undefined],
   ['allows security updates', patch({ all: { upgrade: 'security' } }), [security, step('update-app')], undefined],
+  [
+    'refuses packages under upgrade: command',
+    patch({ all: { upgrade: 'command' } }),
+    [full],
+    'it was planned before it got upgrade: command',
+  ],
+  ['allows the command alone', patch({ all: { upgrade: 'command' } }), [{ ...step('update-app'), isCommandOnly: true }], undefined],
   ['refuses any upgrade under none', { upgrade: 'none', ...patch({ all: true }) }, [security], 'upgrade is now set to none'],
 ];
 
