@@ -66,8 +66,8 @@
 #   snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to
 #   you, and `snapshot: if-possible` also patches guests that cannot have one. With `backup: STORAGE`, a guest
 #   that gets no snapshot is backed up to that storage first. `checks` lists what must answer afterwards, such
-#   as `http://:3000/api/health`. `update` is a shell command that updates the application in every run, such as
-#   `pihole -up`. With `upgrade: command`, only that command updates the guest.
+#   as `http://:3000/api/health`. `update` is a shell command that updates the application in every run, or a
+#   shipped recipe such as `recipe:pihole`. With `upgrade: command`, only that command updates the guest.
 #   `110: {name: dns1, ssh: USER@ADDRESS}` is for a VM without a guest agent. See `docs/guest-updates.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}

@@ -32,7 +32,7 @@ const damages: Entries<{ readonly inside: OsSpec; readonly settings?: Entries }>
   'loses a service': { inside: { losesServices: [service] } },
   'has a failing postinst': { inside: { failing: [libc.name] } },
   'is broken by its update command': { inside: { updateCommand: { breaks: [service] } }, settings: { update: 'update-app' } },
-  'has a failing update command': { inside: { updateCommand: { exitCode: 1 } }, settings: { update: 'update-app' } },
+  'has a failing update command': { inside: { updateCommand: { exitCode: 1 } }, settings: { update: 'recipe:docker-compose /opt/app' } },
   'works afterwards': { inside: {} },
 };
 
