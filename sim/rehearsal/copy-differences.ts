@@ -10,6 +10,7 @@ import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import { getPackageSpec } from '../../src/model/packages/package-set.ts';
 import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import { describeProtection } from '../../src/model/plan/protection.ts';
 import { getFastRebootMethod } from '../../src/model/plan/step.ts';
 import { valueOrDefault } from '../../src/model/query-result.ts';
 import type { DiscoveryWithPlan } from './compare-plans.ts';
@@ -67,6 +68,7 @@ function listPlanStatements({ nodePlans, machines = [], skippedMachines }: Plan)
       ...out.map(({ title, from, to }) => `${title} moves from ${from} to ${to} for ${node}`),
     ]),
     ...machines.flatMap(({ node, beforeNodes }) => (beforeNodes === true ? [`${node} is patched before the nodes`] : [])),
+    ...machines.flatMap((turn) => describeProtection(turn).map((text) => `${turn.node}: ${text}`)),
     ...skippedMachines.map(({ subject }) => `${subject} is skipped`),
   ];
 }

@@ -21,6 +21,7 @@ import { placeholderCveIds } from '../packages/apt-state.ts';
 import { getLinkMbit } from '../cluster/links.ts';
 import { defaultLatencies, type WorldSpec } from '../world/spec.ts';
 import { parseFailOption } from './fail-option.ts';
+import { addGuestProtectionToWorld, listAssumptionsAboutBackups } from './cluster-copy/guest-protection.ts';
 import { buildClusterCopy } from './cluster-copy/cluster.ts';
 import { simulateRun, type SimulatedRunOptions } from './simulated-run.ts';
 import { formatRehearsalAsScenario } from './save-scenario.ts';
@@ -74,7 +75,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
   const scenario: Scenario = {
     file: 'cluster copy',
     intent: 'The simulated copy must behave like the real cluster',
-    world: parts.reduce((world, withPart) => withPart(world, real.plan, config), withSystems),
+    world: parts.reduce((world, withPart) => withPart(world, real.plan, config), addGuestProtectionToWorld(withSystems, real)),
     ownNode: copy.ownNode,
     only: [],
     ...(schedule === undefined ? omitUndefined({ targets: targets?.requested }) : { schedule: schedule.name }),
@@ -90,6 +91,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     ...(originalConfig.alertmanager === 'none' ? [] : ['Alertmanager: no silence is created, and no alert is waited for']),
     ...(originalConfig.prometheus === 'none' ? [] : ['Prometheus: it is not asked whether it reaches an exporter']),
     ...listUnsimulatedHooks(real.plan),
+    ...listAssumptionsAboutBackups(real),
     ...listAssumptionsAboutMachines(real.plan),
     ...(namesCves(real.plan) ? [`CVE ids; ${placeholderCveIds.join()} stands for those that a changelog names`] : []),
     ...listUncopiedRemarks(real, simulated),

@@ -154,7 +154,7 @@ function buildStartupLine({ startOrder, startDelayS, shutdownS }: GuestConfig): 
 }
 
 function formatVolume(
-  { key, storage, volume, use, declaredShared, bytes, replicated }: GuestVolume,
+  { key, storage, volume, use, declaredShared, bytes, replicated, backup }: GuestVolume,
   isLocal: (storage: string) => boolean,
 ): string {
   const copied = use === 'disk' && storage !== undefined && isLocal(storage);
@@ -163,6 +163,7 @@ function formatVolume(
     ...(use === 'iso' || use === 'cloud-init' ? ['media=cdrom'] : []),
     ...(/^(mp\d+)$/.test(key) ? [`mp=/mnt/${key}`] : []),
     ...(declaredShared ? ['shared=1'] : []),
+    ...(backup === undefined ? [] : [`backup=${backup ? 1 : 0}`]),
     ...(replicated === false ? ['replicate=0'] : []),
     ...(copied ? [`size=${bytes === undefined ? localDiskGib : Math.ceil(bytes / 1024 ** 3)}G`] : []),
   ].join(',');

@@ -1,4 +1,6 @@
 /** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
+import type { BackupVolume } from '../guests/backup.ts';
+import type { QueryResult } from '../query-result.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { SkippedMachine } from './plan.ts';
 import type { PackageManager } from './step.ts';
@@ -28,6 +30,8 @@ export interface InspectedSystem {
   readonly proxies: readonly string[];
   readonly lacksAgent: boolean;
   readonly isUnattended: boolean;
+  /** Set for a guest with the setting `backup`: what that storage lists for it. */
+  readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]> };
 }
 
 /** Each field lists packages. */

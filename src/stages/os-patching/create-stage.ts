@@ -33,6 +33,7 @@ import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { describeKeptGuestBackup } from './backup/backup-facts.ts';
+import { readExistingBackups } from './backup/plan-backup.ts';
 import { chooseProtection } from './protection.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { getRecordedBaseline } from './verification/recorded-baseline.ts';
@@ -146,7 +147,11 @@ export function createOsPatchingStage(
       const inspected = await Promise.all(machines.map((machine) => inspectMachineForPlan(machine, cluster, runtime)));
       for (const { machine, inspection } of inspected)
         if (inspection.kind === 'patchable')
-          runtime.onSystemInspected?.(machine.title, { ...inspection, addresses: inspection.identity.addresses });
+          runtime.onSystemInspected?.(machine.title, {
+            ...inspection,
+            addresses: inspection.identity.addresses,
+            ...(await readExistingBackups(machine, cluster, runtime)),
+          });
       const plan = await planStage(name, inspected, cluster, runtime, steps, getSpecifics);
       return skipGuestsOnFullPools({ ...plan, skippedMachines: [...skippedMachines, ...plan.skippedMachines] }, cluster, runtime);
     },

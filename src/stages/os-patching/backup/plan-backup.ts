@@ -11,11 +11,15 @@ import {
   predictBackup,
 } from '../../../gates/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
+import type { InspectedSystem } from '../../../model/plan/planning-record.ts';
 import type { PlannedBackup } from '../../../model/plan/step.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
+import type { MachineToPatch } from '../machine.ts';
 
 /** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
 export async function planBackup(
@@ -23,9 +27,9 @@ export async function planBackup(
   identity: MachineIdentity,
   storage: string,
   cluster: ClusterState,
-  { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<PlannedBackup | SkipReason> {
-  const { node, vmid } = guest;
+  const { node } = guest;
   const unreadable = (why: string): SkipReason => ({ why: `cannot plan its backup: ${why}`, remedy: `on ${node}: pvesm status` });
   if (!cluster.storages.known) return unreadable(cluster.storages.why);
   if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
@@ -39,9 +43,28 @@ export async function planBackup(
   const reserveBytes = config.limits.pool_free_mib * mib;
   // A listing takes a second, and may spin up a disk.
   if (row === undefined || hasAmpleBackupSpace(row, guest.config.value, reserveBytes)) return backup;
-  const host = buildNodeConnectionTarget(cluster.nodes.find(({ name }) => name === node) ?? { name: node }, cluster.ownNode);
-  const existing = await tryQuery({ shell, host }, guestBackupsQuery(node, storage, vmid));
+  const existing = await queryBackups(guest, storage, cluster, ports);
   if (!existing.known) return unreadable(existing.why);
   if (findRecentBackup(guest, existing.value, cluster, config) !== undefined) return backup;
   return findBackupSpaceShortage(row, existing.value, reserveBytes) ?? backup;
+}
+
+/** A rehearsal needs these to know whether a new backup is made, and whether it fits. */
+export async function readExistingBackups(
+  { guest, settings: { backup: storage } }: MachineToPatch,
+  cluster: ClusterState,
+  { ports }: Pick<Runtime, 'ports'>,
+): Promise<Pick<InspectedSystem, 'backups'>> {
+  if (guest === undefined || typeof storage !== 'string') return {};
+  return { backups: { storage, listed: await queryBackups(guest, storage, cluster, ports) } };
+}
+
+function queryBackups(
+  { node, vmid }: GuestFacts,
+  storage: string,
+  { nodes, ownNode }: ClusterState,
+  { shell }: Runtime['ports'],
+): Promise<QueryResult<readonly BackupVolume[]>> {
+  const host = buildNodeConnectionTarget(nodes.find(({ name }) => name === node) ?? { name: node }, ownNode);
+  return tryQuery({ shell, host }, guestBackupsQuery(node, storage, vmid));
 }

@@ -1,0 +1,55 @@
+/** Copies what decides whether a guest gets a snapshot or a backup: its support for snapshots, and its backups on the storage that it names. */
+import { findNewest } from '../../../src/gates/guest-backup.ts';
+import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
+import { omitUndefined } from '../../../src/model/omit-undefined.ts';
+import type { InspectedSystem } from '../../../src/model/plan/planning-record.ts';
+import { findPlannedBackup, findReasonForNoSnapshot } from '../../../src/model/plan/protection.ts';
+import { valueOrDefault } from '../../../src/model/query-result.ts';
+import { MiB, type GuestSpec, type WorldSpec } from '../../world/spec.ts';
+import type { DiscoveryWithPlan } from '../compare-plans.ts';
+
+export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, record }: DiscoveryWithPlan): WorldSpec {
+  const turns = new Map((plan.machines ?? []).map((turn) => [turn.node, turn]));
+  const guests = Object.entries(world.guests ?? {}).map(([vmid, spec]): readonly [string, GuestSpec] => {
+    const title = formatGuestTitle({ kind: spec.kind ?? 'qemu', vmid: Number(vmid), name: spec.name ?? '' });
+    const turn = turns.get(title);
+    const backups = record.systems[title]?.backups;
+    return [
+      vmid,
+      {
+        ...spec,
+        ...(turn === undefined || findReasonForNoSnapshot(turn) === undefined ? {} : { withoutSnapshots: true }),
+        ...(backups === undefined ? {} : copyBackups(spec, backups, world, cluster.takenAtMs)),
+      },
+    ];
+  });
+  return { ...world, guests: Object.fromEntries(guests) };
+}
+
+/** A backup server stores only what has changed, and the size of a first backup is unknown. Both are assumed to fit. */
+function copyBackups(
+  { backup = 'none', kind = 'qemu' }: GuestSpec,
+  { storage, listed }: NonNullable<InspectedSystem['backups']>,
+  { storages }: WorldSpec,
+  nowMs: number,
+): Partial<GuestSpec> {
+  const own = valueOrDefault(listed, []).filter((volume) => volume.kind === kind);
+  return {
+    // The guest's last backup is among the listed ones if it is on this storage, so only its log is kept.
+    backup: backup === 'none' || (backup.storage ?? storage) !== storage ? backup : { ...backup, deleted: true },
+    otherBackups: own.map(({ atMs, bytes }) => ({ storage, ageMs: Math.max(0, nowMs - atMs), ...omitUndefined({ archiveBytes: bytes }) })),
+    archiveBytes: (storages?.[storage]?.type === 'pbs' ? undefined : findNewest(own)?.bytes) ?? MiB,
+  };
+}
+
+export function listAssumptionsAboutBackups({ plan: { machines = [] }, record }: DiscoveryWithPlan): readonly string[] {
+  const backedUp = machines.filter((turn) => findPlannedBackup(turn) !== undefined);
+  if (backedUp.length === 0) return [];
+  return [
+    'the duration and size of backups; each takes under two minutes, is as large as the last one, and replaces no earlier one',
+    ...backedUp.flatMap(({ node }) => {
+      const listed = record.systems[node]?.backups?.listed;
+      return listed?.known === false ? `${node}: its existing backups (${listed.why}); none is assumed` : [];
+    }),
+  ];
+}
