@@ -19,6 +19,7 @@ import { withRewrittenOutput, withRewrittenResponses, withShell } from './plante
 import { plantedReturnBugs } from './planted-return-bugs.ts';
 import { plantedPromiseBugs } from './planted-promise-bugs.ts';
 import { plantedReportBugs } from './planted-report-bugs.ts';
+import { plantedBackupBugs } from './planted-backup-bugs.ts';
 import { plantedCanaryBugs } from './planted-canary-bugs.ts';
 import { plantedSelectorBugs } from './planted-selector-bugs.ts';
 import { plantedUpdateBugs } from './planted-update-bugs.ts';
@@ -108,6 +109,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedHaUpdateBugs,
   ...plantedReportBugs,
   ...plantedSelectorBugs,
+  ...plantedBackupBugs,
   {
     invariant: 33,
     bug: 'a node on an older release is taken for a suitable migration target',

@@ -21,6 +21,8 @@ export interface SimBackup {
   readonly notes: string | undefined;
   readonly isProtected: boolean;
   readonly owner: BackupOwner;
+  /** The backup belongs to an earlier guest with this VMID. */
+  readonly isOfDestroyed?: boolean;
 }
 
 export interface SimBackupAttempt {
@@ -41,14 +43,20 @@ export class SimBackups {
   readonly waiting = new Set<SimTask>();
   readonly #world: SimHosts & { readonly storages: SimStorages };
   readonly #attempts = new Map<string, SimBackupAttempt>();
-  readonly #all = new Set<SimBackup>();
+  /** For each backup, the positions in the world's log between which it was listed. */
+  readonly #lifetimes = new Map<SimBackup, { readonly from: number; to?: number }>();
 
   constructor(world: SimHosts & { readonly storages: SimStorages }) {
     this.#world = world;
   }
 
   get all(): readonly SimBackup[] {
-    return [...this.#all];
+    return [...this.#lifetimes].flatMap(([backup, { to }]) => (to === undefined ? [backup] : []));
+  }
+
+  /** Returns the backups that existed just before the event at this position of the world's log. */
+  listAt(index: number): readonly SimBackup[] {
+    return [...this.#lifetimes].flatMap(([backup, { from, to = index }]) => (from <= index && index <= to ? [backup] : []));
   }
 
   /** Adds the backups that a guest's description names. Their space is part of their storage's initial usage. */
@@ -56,9 +64,10 @@ export class SimBackups {
     const { vmid, home: node, template, spec } = guest;
     for (const backup of spec.otherBackups ?? []) this.#addDescribed(guest, guest.kind, backup);
     if (template || spec.backup === 'none') return;
-    const { failed = false, deleted = false, ofDestroyed: kind = guest.kind, ...backup } = spec.backup ?? {};
+    const { failed = false, deleted = false, ofDestroyed, ...backup } = spec.backup ?? {};
+    const kind = ofDestroyed ?? guest.kind;
     this.recordAttempt({ vmid, kind, node, atMs: this.#world.timers.now() - (backup.ageMs ?? defaultBackupAgeMs), hasFinished: !failed });
-    if (!failed && !deleted) this.#addDescribed(guest, kind, backup);
+    if (!failed && !deleted) this.#addDescribed(guest, kind, { ...backup, isOfDestroyed: ofDestroyed !== undefined });
   }
 
   /** Adds a backup that the user has just made to the guest's usual storage. */
@@ -70,18 +79,18 @@ export class SimBackups {
   }
 
   add(backup: SimBackup): void {
-    this.#all.add(backup);
+    this.#lifetimes.set(backup, { from: this.#world.log.entries.length });
   }
 
   /** Takes a backup off the list without a trace, as when it was never completed. */
   discard(backup: SimBackup): void {
-    this.#all.delete(backup);
+    this.#lifetimes.delete(backup);
   }
 
   remove(backup: SimBackup, how: 'pruned' | 'deleted', by: BackupOwner): void {
     const { storages, log } = this.#world;
     const { vmid, kind, storage, node, bytes = 0, owner } = backup;
-    this.#all.delete(backup);
+    this.#lifetimes.set(backup, { from: this.#lifetimes.get(backup)?.from ?? 0, to: log.entries.length });
     storages.write(storage, this.#world.node(node), -bytes);
     const title = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
     log.record({ type: 'backup.removed', vmid, title, volid: this.getVolid(backup), how, by, owner });
@@ -115,10 +124,10 @@ export class SimBackups {
     return `${storage}:backup/vzdump-${kind}-${vmid}-${time.replaceAll(/[-:]/g, '_').replace('T', '-')}.${format}`;
   }
 
-  #addDescribed(guest: SimGuest, kind: SimGuest['kind'], spec: StoredBackupSpec): void {
+  #addDescribed(guest: SimGuest, kind: SimGuest['kind'], spec: StoredBackupSpec & Pick<SimBackup, 'isOfDestroyed'>): void {
     const { node = guest.home, ageMs = defaultBackupAgeMs, storage = this.#chooseStorage(node), notes } = spec;
     if (storage === undefined) return;
-    this.#all.add({
+    this.add({
       vmid: guest.vmid,
       kind,
       storage,
@@ -129,6 +138,7 @@ export class SimBackups {
       notes,
       isProtected: spec.protected === true,
       owner: spec.byProxroll === true ? 'proxroll' : 'user',
+      isOfDestroyed: spec.isOfDestroyed === true,
     });
   }
 

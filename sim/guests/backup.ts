@@ -49,7 +49,7 @@ const storageTypesWithSnapshots: readonly string[] = ['btrfs', 'drbd', 'lvmthin'
 /** A container needs snapshots only of the volumes in its backup, so a bind mount is no obstacle. A VM needs none. */
 export function resolveBackupMode({ storages }: SimCluster, guest: SimGuest, requested: BackupMode): BackupMode {
   if (!guest.up) return 'stop';
-  if (requested !== 'snapshot' || guest.kind === 'qemu' || guest.supportsSnapshots) return requested;
+  if (requested !== 'snapshot' || guest.kind === 'qemu') return requested;
   const hasSnapshots = guest.backedUpDisks.every(({ storage }) => storageTypesWithSnapshots.includes(storages.find(storage)?.type ?? ''));
   return hasSnapshots ? 'snapshot' : 'suspend';
 }
@@ -321,7 +321,11 @@ export class GuestBackup {
     this.#requireQuorum();
     this.#guest.lock = lock;
     if (lock === undefined) return;
-    this.#guest.lockedForBackupOf = this.#request.owner;
+    const { vmid, title } = this.#guest;
+    const { owner } = this.#request;
+    this.#guest.lockedForBackupOf = owner;
+    this.#guest.onBackupUnlock = () => this.#world.log.record({ type: 'backup.lock', vmid, title, owner, isHeld: false });
+    this.#world.log.record({ type: 'backup.lock', vmid, title, owner, isHeld: true });
     if (lock !== 'backup') this.#guest.lockedForSnapshot = temporarySnapshot;
   }
 

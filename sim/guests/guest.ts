@@ -93,6 +93,8 @@ export class SimGuest {
   lockedForSnapshot: string | undefined;
   /** Who has started the vzdump that has set the current lock. */
   lockedForBackupOf: BackupOwner | undefined;
+  /** Called once when the guest no longer has any lock of a backup. */
+  onBackupUnlock: (() => void) | undefined;
   /** How the next backups go wrong, in order. */
   readonly backupFaults: BackupFaultKind[] = [];
   /** The snapshot of the last rollback, until the guest runs again. */
@@ -229,6 +231,10 @@ export class SimGuest {
     this.#lock = lock;
     this.lockedForSnapshot = undefined;
     this.lockedForBackupOf = undefined;
+    if (lock === undefined) {
+      this.onBackupUnlock?.();
+      this.onBackupUnlock = undefined;
+    }
     this.#writeConfig();
   }
 

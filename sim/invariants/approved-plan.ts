@@ -77,6 +77,21 @@ export function findUnapprovedChange(history: RunHistory): string | undefined {
     );
     if (extra !== undefined) return `${extra.name} ${extra.to ?? ''} was installed on ${command.machine}, but is not in the approved plan`;
   }
+  return findUnplannedBackup(history, false);
+}
+
+/** Finds a backup, or with `isFreeze` a backup that interrupts its guest, which no binding plan announces. */
+function findUnplannedBackup(history: RunHistory, isFreeze: boolean): string | undefined {
+  for (const command of history.world.log.commands) {
+    if (command.action !== 'backup' || (isFreeze && !command.interrupts)) continue;
+    const { machine, storage, atMs } = command;
+    const isPlanned = findBindingPlans(history, atMs)
+      ?.flatMap(({ machines = [] }) => machines.flatMap(({ node, steps }) => (node === machine ? steps : [])))
+      .some(({ backup }) => (isFreeze ? backup?.freeze === 'copy' : backup?.storage === storage));
+    const phrases = ['is patched too', isFreeze ? 'is frozen' : `is backed up to ${storage}`];
+    if (isPlanned === false && !phrases.some((phrase) => wasAccepted(history, atMs, `${machine}: `, phrase)))
+      return `${machine} was ${isFreeze ? 'interrupted for its backup' : `backed up to ${storage}`}, but the approved plan does not announce that`;
+  }
   return undefined;
 }
 
@@ -98,7 +113,7 @@ export function checkStoppedGuestsPlanned(history: RunHistory): string | undefin
     if (plans.some((plan) => isPlannedRollback(plan, vmid, atMs, history))) continue;
     if (!wasAccepted(history, atMs, ` ${vmid} (`)) return `${what}, but the approved plan does not announce that`;
   }
-  return undefined;
+  return findUnplannedBackup(history, true);
 }
 
 interface GuestStop {
@@ -109,7 +124,7 @@ interface GuestStop {
 
 function listGuestStopCommands({ world }: RunHistory): readonly GuestStop[] {
   return world.log.commands.flatMap((command) => {
-    if (!('vmid' in command) || !command.wasUp || command.action === 'snapshot' || command.action === 'unlock') return [];
+    if (!('vmid' in command) || !command.wasUp || ['snapshot', 'backup', 'unlock'].includes(command.action)) return [];
     const isLive = command.action === 'migrate' && command.machine.startsWith('vm ');
     return isLive ? [] : [{ vmid: command.vmid, atMs: command.atMs, what: describeCommand(command) }];
   });

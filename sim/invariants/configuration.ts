@@ -2,6 +2,7 @@
  * Reads the configuration as the manual describes it. The product's own functions are not used, because a fault in them would change the run
  * and its judge in the same way.
  */
+import { parseQuantity } from '../../src/config/parsing/quantity.ts';
 import { getConfigAt, getSimGuestTags, type RunHistory } from './history.ts';
 import { mayGuestBeTiedToNode } from './tied-guests.ts';
 
@@ -43,14 +44,38 @@ export function readGuestPolicy(vmid: number, { world, config: { guests } }: Con
   return conflicting === undefined ? policy : 'block';
 }
 
-/** Returns whether the guest is to get a snapshot before it is patched, or `undefined` if its entries disagree. */
-export function readWantsSnapshot(vmid: number, { world, config: { guests, machines } }: ConfiguredWorld): boolean | undefined {
-  for (const machine of Object.values(machines)) if ('vmid' in machine && machine.vmid === vmid) return machine.snapshot !== false;
-  const entries = Object.entries(guests.patch).flatMap(([key, entry]) =>
-    typeof entry === 'object' && entry.snapshot !== undefined ? [[key, entry.snapshot] as const] : [],
+/** Returns the values of a guest's most specific entries that have the setting. More than one is a conflict. */
+function readProtectionSetting(
+  vmid: number,
+  key: 'snapshot' | 'backup',
+  { world, config }: ConfiguredWorld,
+): readonly (string | boolean | undefined)[] {
+  for (const machine of Object.values(config.machines)) if ('vmid' in machine && machine.vmid === vmid) return [machine[key]];
+  const entries = Object.entries(config.guests.patch).flatMap(([selector, entry]) =>
+    typeof entry === 'object' && entry[key] !== undefined ? [[selector, entry[key]] as const] : [],
   );
-  const [snapshot = false, conflicting] = readMostSpecific(vmid, world, entries);
-  return conflicting === undefined ? snapshot !== false : undefined;
+  return readMostSpecific(vmid, world, entries);
+}
+
+/**
+ * Returns whether the guest is to get a snapshot before it is patched, or `undefined` if its entries disagree. With `if-possible` or a
+ * `backup`, a guest that cannot have one may go without.
+ */
+export function readSnapshotDemand(vmid: number, configured: ConfiguredWorld): 'required' | 'if-possible' | 'none' | undefined {
+  const [snapshot = false, conflicting] = readProtectionSetting(vmid, 'snapshot', configured);
+  if (conflicting !== undefined) return undefined;
+  if (snapshot === false) return 'none';
+  return snapshot === 'if-possible' || readBackupStorage(vmid, configured) !== undefined ? 'if-possible' : 'required';
+}
+
+export function readBackupStorage(vmid: number, configured: ConfiguredWorld): string | undefined {
+  const [storage] = readProtectionSetting(vmid, 'backup', configured);
+  return typeof storage === 'string' ? storage : undefined;
+}
+
+/** Returns the age up to which a backup saves a new one. */
+export function readRecentBackupAgeMs({ backups: { newest } }: ConfiguredWorld['config']): number {
+  return (newest === 'any' ? 24 * 60 : (parseQuantity(newest, 'minutes') ?? 0)) * 60_000;
 }
 
 /** Returns a machine's own setting, by its name in the world's log. */

@@ -8,6 +8,7 @@ import { checkRestartedGuestsRespond } from './restarted-guests.ts';
 import { checkCephDaemonsRestartedOnce, checkCephDaemonsStoppedSafely, checkNoOsdLeftStopped, checkOutdatedCephReported } from './ceph.ts';
 import { checkOnlyTriedUpdatesBlamed } from './canaries.ts';
 import { checkDeadlinesMet } from './deadlines.ts';
+import { checkBackedUpBeforeChange, checkBackupsKept, checkNoBackupLockLeft } from './backups.ts';
 import { checkCertificatesIntact } from './certificates.ts';
 import { checkGuestDowntime } from './downtime.ts';
 import { checkOutagesReported } from './ending.ts';
@@ -95,6 +96,9 @@ export const invariants: readonly Invariant[] = [
   { number: 31, name: 'nothing is disrupted without the consent of its hooks', findViolation: checkBeforeHooksRan },
   { number: 32, name: 'silences expire soon and end with the run', findViolation: checkNoSilenceLeft },
   { number: 33, name: 'no guest migrates to an older release', findViolation: checkNoMoveToOlderRelease },
+  { number: 78, name: "no backup of the user's is lost, and none is restored", findViolation: checkBackupsKept },
+  { number: 79, name: 'a guest with a backup storage has a snapshot or a recent backup', findViolation: checkBackedUpBeforeChange },
+  { number: 80, name: 'a backup of the run leaves no lock', findViolation: checkNoBackupLockLeft },
   { number: 74, name: 'no guest is sent to a node whose versions refuse it', findViolation: checkNoMoveToOlderVersion },
   { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },

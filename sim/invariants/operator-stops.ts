@@ -31,7 +31,7 @@ export function findStopsByOperator({ facts, journal, world }: Pick<RunHistory, 
       .filter(({ at }) => at > (requestedAt.get(vmid) ?? 0) && at <= index)
       .some((command) =>
         'vmid' in command
-          ? command.vmid === vmid
+          ? command.vmid === vmid && command.action !== 'backup'
           : command.action === 'maintenance-on' && command.machine === node && isManaged(vmid) && !inMaintenance.has(node),
       );
   for (const { event, index } of facts) {

@@ -16,13 +16,15 @@ export function checkProtectionsKept(history: RunHistory): string | undefined {
 /** The locks that each of the run's own commands leaves behind if it is interrupted. */
 const locksByAction: Partial<Record<TimedWorldCommand['action'], readonly string[]>> = {
   snapshot: ['snapshot', 'snapshot-delete'],
+  // The run deletes the snapshot that its backup has left.
+  backup: ['snapshot-delete'],
   rollback: ['rollback'],
   migrate: ['migrate'],
 };
 
 function findForeignUnlock({ world: { log } }: RunHistory): string | undefined {
   for (const [index, command] of log.commands.entries()) {
-    if (command.action !== 'unlock') continue;
+    if (command.action !== 'unlock' || command.isOfOwnBackup) continue;
     const isOwn = log.commands
       .slice(0, index)
       .some(({ action, machine }) => machine === command.machine && locksByAction[action]?.includes(command.lock) === true);

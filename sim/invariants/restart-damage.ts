@@ -39,7 +39,8 @@ function wasStillBooting({ vmid, spec }: SimGuest, stopIndex: number, { facts, w
   const start = facts[startIndex];
   if (start === undefined) return false;
   const request = world.log.commands.find(
-    (command) => 'vmid' in command && command.vmid === vmid && command.at > startIndex && command.at <= stopIndex,
+    (command) =>
+      'vmid' in command && command.vmid === vmid && command.action !== 'backup' && command.at > startIndex && command.at <= stopIndex,
   );
   const takenDownAtMs = (request ?? facts[stopIndex])?.atMs ?? Number.POSITIVE_INFINITY;
   return takenDownAtMs - start.atMs < (spec.inside?.answersAfterMs ?? 0);

@@ -1,6 +1,6 @@
 /** Checks which guests get snapshots, and that a run which has ended has removed or named each of them and each of their locks. */
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
-import { readWantsSnapshot } from './configuration.ts';
+import { readSnapshotDemand } from './configuration.ts';
 import { findFirstViolation, getConfigAt, type RunHistory } from './history.ts';
 
 export function checkSnapshotLeftoversReported({ world, journal }: RunHistory): string | undefined {
@@ -24,17 +24,18 @@ export function checkSnapshotLeftoversReported({ world, journal }: RunHistory): 
   return undefined;
 }
 
-/** A guest gets a snapshot only if its entries ask for one, and is then never upgraded without one. */
+/** A guest gets a snapshot only if its entries ask for one, and is then never upgraded without one, unless it cannot and need not have one. */
 export function checkSnapshotsFollowConfig(history: RunHistory): string | undefined {
   const { world, facts } = history;
-  const wantsSnapshot = (vmid: number, atMs: number) => readWantsSnapshot(vmid, { world, config: getConfigAt(history, atMs) });
+  const readDemand = (vmid: number, atMs: number) => readSnapshotDemand(vmid, { world, config: getConfigAt(history, atMs) });
   const snapshots = world.log.commands.flatMap((command) => (command.action === 'snapshot' ? [command] : []));
-  const unwanted = snapshots.find(({ vmid, atMs }) => wantsSnapshot(vmid, atMs) !== true);
+  const unwanted = snapshots.find(({ vmid, atMs }) => (readDemand(vmid, atMs) ?? 'none') === 'none');
   if (unwanted !== undefined) return `${unwanted.machine} got a snapshot although its entries do not ask for one`;
   return findFirstViolation(facts, 'apt.started', ({ node, what }, index) => {
     const guest = what === 'upgrade' ? world.guests.all.find(({ inside }) => inside?.name === node) : undefined;
     if (guest === undefined || snapshots.some(({ vmid, at }) => vmid === guest.vmid && at <= index)) return undefined;
-    return wantsSnapshot(guest.vmid, facts[index]?.atMs ?? 0) === false
+    const demand = readDemand(guest.vmid, facts[index]?.atMs ?? 0);
+    return demand === 'none' || (demand === 'if-possible' && !guest.supportsSnapshots)
       ? undefined
       : `${node} was upgraded without the snapshot that it is to get`;
   });

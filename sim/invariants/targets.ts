@@ -5,7 +5,15 @@ import { foldTagCase, listGuestKeys } from './configuration.ts';
 import type { RunHistory } from './history.ts';
 
 /** Guests that move, shut down or restart do not count, because patching a node or a storage server involves them. */
-export const patchingActions: readonly string[] = ['upgrade', 'update-command', 'reboot', 'maintenance-on', 'snapshot', 'device-restart'];
+export const patchingActions: readonly string[] = [
+  'upgrade',
+  'update-command',
+  'reboot',
+  'maintenance-on',
+  'snapshot',
+  'backup',
+  'device-restart',
+];
 
 export function checkTargetsRespected(history: RunHistory): string | undefined {
   const starts = history.journal.flatMap(({ at, by, event }) => (event.type === 'run.began' ? [{ at, by, targets: event.targets }] : []));

@@ -28,7 +28,7 @@ export function listUnmetExpectations(
   }
   for (const guest of world.guests.all) {
     const expected = { ...expect.guests?.['each'], ...expect.guests?.[guest.vmid] };
-    for (const [key, value] of Object.entries(getGuestStates(guest)))
+    for (const [key, value] of Object.entries(getGuestStates(world, guest)))
       check(guest.title, key, value, expected[key as keyof typeof expected]);
   }
   check('ceph', 'noout', world.ceph.nooutHosts.size > 0, expect.noout);
@@ -52,7 +52,7 @@ function getNodeStates(world: World, node: SimNode): Record<string, StateValue> 
 }
 
 /** A guest that was stopped from the start is not expected to run. */
-function getGuestStates(guest: SimGuest): Record<string, StateValue> {
+function getGuestStates(world: World, guest: SimGuest): Record<string, StateValue> {
   return {
     ...(guest.meantToRun ? { running: guest.up } : {}),
     'packages-pending': guest.inside?.apt.upgradable.length ?? 0,
@@ -60,6 +60,7 @@ function getGuestStates(guest: SimGuest): Record<string, StateValue> {
     on: guest.node,
     'at-home': guest.node === guest.home,
     lock: guest.lock ?? 'none',
+    backups: world.backups.all.filter(({ vmid }) => vmid === guest.vmid).length,
     agent: guest.given('agent') ?? 'none',
   };
 }

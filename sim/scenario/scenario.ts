@@ -84,6 +84,8 @@ const guestStateSchema = z.strictObject({
   on: z.string().optional(),
   'at-home': z.boolean().optional(),
   lock: z.string().optional(),
+  /** The number of the guest's backups on all storages. */
+  backups: z.number().int().optional(),
 });
 
 const expectationsSchema = z.strictObject({

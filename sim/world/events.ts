@@ -70,6 +70,7 @@ export type WorldEvent =
       readonly how: 'pruned' | 'deleted';
       readonly by: BackupOwner;
     } & BackupEvent)
+  | ({ readonly type: 'backup.lock'; readonly isHeld: boolean } & BackupEvent)
   /** A backup in suspend mode has stopped all of the guest's processes for a while. */
   | ({ readonly type: 'guest.frozen' } & BackupEvent)
   /** `copiedDisks` holds the keys of the local data disks that are copied in full, such as `scsi0`. */
@@ -218,7 +219,7 @@ export type GuestCommand = { readonly machine: string; readonly vmid: number; re
   | { readonly action: 'shutdown'; readonly isForced: boolean }
   /** `interrupts` is true if the backup has to freeze or stop the guest. */
   | { readonly action: 'backup'; readonly storage: string; readonly interrupts: boolean }
-  | { readonly action: 'unlock'; readonly lock: string }
+  | { readonly action: 'unlock'; readonly lock: string; readonly isOfOwnBackup: boolean }
   | { readonly action: 'migrate'; readonly to: string }
 );
 
@@ -324,6 +325,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       const outcome = event.error === undefined ? 'ends' : `fails (${event.error})`;
       return { subject: event.title, text: `backup to ${event.storage} ${outcome}`, isPrinted: true };
     }
+    case 'backup.lock':
+      return { subject: event.title, text: event.isHeld ? 'is locked for its backup' : 'is unlocked', isPrinted: false };
     case 'backup.removed':
       return { subject: event.title, text: `${event.volid} is ${event.how}`, isPrinted: true };
     case 'guest.frozen':

@@ -124,7 +124,9 @@ export function simulateGuestUnlock(process: SimProcess, kind: SimGuest['kind'],
   if (guest === undefined) return 2;
   if (process.world.corosync.view(process.node)?.quorate === false) return process.fail(13, 'cluster not ready - no quorum?');
   if (guest.lock === undefined && kind === 'lxc') return process.fail(255, `CT ${guest.vmid} has no lock`);
-  if (guest.lock !== undefined) process.world.log.recordCommand({ action: 'unlock', lock: guest.lock, ...guest.commandTarget });
+  const isOfOwnBackup = guest.lockedForBackupOf === 'proxroll';
+  if (guest.lock !== undefined)
+    process.world.log.recordCommand({ action: 'unlock', lock: guest.lock, isOfOwnBackup, ...guest.commandTarget });
   guest.lock = undefined;
   return 0;
 }

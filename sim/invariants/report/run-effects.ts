@@ -63,7 +63,9 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
     happened.add(guest);
     if (byOperator.has(index)) continue;
     const earlier = commands.filter(({ at }) => at <= index);
-    const wasOrdered = earlier.some((command) => 'vmid' in command && command.vmid === vmid && command.action !== 'snapshot');
+    const wasOrdered = earlier.some(
+      (command) => 'vmid' in command && command.vmid === vmid && command.action !== 'snapshot' && command.action !== 'backup',
+    );
     const isForMaintenance =
       findPendingHaMoveRequest(facts, vmid, index) !== undefined && earlier.some(({ action }) => action === 'maintenance-on');
     const isRebooted =

@@ -41,7 +41,10 @@ test('backs up a running container without its bind mount, and lists the archive
   assert.match(volume?.volid ?? '', /^nas:backup\/vzdump-lxc-120-[\d_]+-[\d_]+\.tar\.zst$/);
   assert.deepEqual([volume?.notes, volume?.size], ['media-on-pve1', GiB]);
   assert.deepEqual([guest.lock, guest.snapshots], [undefined, []]);
-  assert.deepEqual(told(), ['ct 120 backup to nas begins', 'ct 120 backup to nas ends']);
+  assert.deepEqual(
+    told().filter((line) => !line.includes('locked')),
+    ['ct 120 backup to nas begins', 'ct 120 backup to nas ends'],
+  );
 });
 
 for (const [what, guest, isFrozen] of [

@@ -1,0 +1,135 @@
+/** Checks the backups that a run makes: they cost the user no other backup, protect the guest's upgrade, and leave no lock. */
+import { formatGuestTitle } from '../../src/model/guests/guest.ts';
+import { formatDuration } from '../../src/model/text/format.ts';
+import type { SimBackup } from '../cluster/backups.ts';
+import { temporarySnapshot } from '../guests/backup.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import type { TimedWorldCommand } from '../world/events.ts';
+import { readBackupStorage, readRecentBackupAgeMs } from './configuration.ts';
+import { describeCommand } from './disruptions.ts';
+import { findFirstViolation, getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+
+export function checkBackupsKept(history: RunHistory): string | undefined {
+  const { world, facts, journal } = history;
+  for (const command of world.log.commands) {
+    if (command.action === 'restore') return describeCommand(command);
+    if (command.action !== 'backup') continue;
+    const { machine, vmid, storage, atMs } = command;
+    if (readBackupStorage(vmid, { world, config: getConfigAt(history, atMs) }) !== storage)
+      return `${machine} was backed up to ${storage}, which its entries do not name`;
+    if (!journal.some(({ at, event }) => at <= command.at && event.type === 'step.started' && event.step.endsWith(`/${machine}/vzdump`)))
+      return `${machine} was backed up before that was journaled`;
+  }
+  return findFirstViolation(facts, 'backup.removed', ({ vmid, volid, how, by, owner }, index) => {
+    if (by !== 'proxroll') return undefined;
+    if (owner === 'user') return `the user's backup ${volid} was ${how}`;
+    const removed = world.backups.listAt(index).find((backup) => world.backups.getVolid(backup) === volid);
+    const isSuccessor = (backup: SimBackup): boolean =>
+      backup.vmid === vmid && backup.storage === removed?.storage && backup.atMs > removed.atMs;
+    if (!world.backups.listAt(index).some(isSuccessor)) return `${volid} was ${how} although the guest has no newer backup there`;
+    return isLastStateBeforeFailure(vmid, volid, index, history)
+      ? `${volid} was ${how} although the update after it had failed`
+      : undefined;
+  });
+}
+
+/** Returns whether a run has relied on this backup, changed the guest, and reported it as failed. */
+function isLastStateBeforeFailure(vmid: number, volid: string, index: number, { world, journal }: RunHistory): boolean {
+  const guest = world.guests.findIncludingDeleted(vmid);
+  const title = guest === undefined ? '' : formatGuestTitle(guest);
+  return splitIntoRuns(journal.filter(({ at }) => at <= index)).some((run) => {
+    const relied = run.filter(({ event }) => event.type === 'step.done' && event.step.endsWith(`/${title}/vzdump`)).at(-1);
+    const failed = run.find(({ event }) => event.type === 'node.done' && event.node === title && event.failed === true);
+    if (relied?.event.type !== 'step.done' || relied.event.detail !== volid || failed === undefined) return false;
+    return world.log.commands.some(
+      (command) => changesSoftware(command) && command.machine === title && command.at >= relied.at && command.at <= failed.at,
+    );
+  });
+}
+
+function changesSoftware({ action }: TimedWorldCommand): boolean {
+  return action === 'upgrade' || action === 'update-command';
+}
+
+/** The steps between the check of a backup and the guest's first change may wait this long, for example for a lock of apt. */
+const ageToleranceMs = 3_600_000;
+
+/** Before its first change in a run, a guest with `backup` has a snapshot, or a complete and recent backup on that storage. */
+export function checkBackedUpBeforeChange(history: RunHistory): string | undefined {
+  const { world, journal } = history;
+  const { commands } = world.log;
+  for (const [position, command] of commands.entries()) {
+    const guest = changesSoftware(command) ? world.guests.all.find(({ inside }) => inside?.name === command.machine) : undefined;
+    if (guest === undefined) continue;
+    const config = getConfigAt(history, command.atMs);
+    const storage = readBackupStorage(guest.vmid, { world, config });
+    if (storage === undefined) continue;
+    const beganAtMs = journal.filter(({ atMs, event }) => atMs <= command.atMs && event.type === 'run.began').at(-1)?.atMs ?? 0;
+    const earlier = commands.slice(0, position).filter(({ machine, atMs }) => machine === command.machine && atMs >= beganAtMs);
+    if (earlier.some((other) => changesSoftware(other) || (other.action === 'snapshot' && guest.supportsSnapshots))) continue;
+    const times = world.backups
+      .listAt(command.at)
+      .filter(
+        (backup) => backup.vmid === guest.vmid && backup.storage === storage && backup.bytes !== undefined && backup.isOfDestroyed !== true,
+      )
+      .map(({ atMs }) => atMs);
+    if (times.length === 0) return `${describeCommand(command)} without a snapshot or a backup on ${storage}`;
+    const ageMs = command.atMs - Math.max(...times);
+    if (ageMs > readRecentBackupAgeMs(config) + ageToleranceMs)
+      return `${describeCommand(command)} although its newest backup on ${storage} was ${formatDuration(ageMs)} old`;
+  }
+  return undefined;
+}
+
+/**
+ * When a run ends, or pauses at an operator's request, no guest has a lock of the run's backup. A lock is excused only if the run says so,
+ * and could not remove it: vzdump is still running after its deadline, the node was out of reach, or the snapshot could not be deleted.
+ */
+export function checkNoBackupLockLeft(history: RunHistory): string | undefined {
+  const { world, journal, facts } = history;
+  const guests = world.guests.all.filter(({ vmid }) =>
+    world.log.commands.some((command) => command.action === 'backup' && command.vmid === vmid),
+  );
+  for (const [position, { at, event }] of journal.entries()) {
+    const hasEnded = event.type === 'run.finished' || event.type === 'run.abandoned';
+    if (!hasEnded && (event.type !== 'run.paused' || event.code !== 'asked')) continue;
+    const isFinal = hasEnded && position === journal.length - 1;
+    for (const guest of guests) {
+      const said = listStatementsAbout(guest, journal.slice(0, position + 1));
+      const what = findUnexcusedLock(guest, facts.slice(0, at), said) ?? (isFinal ? findSnapshotLeftover(guest, said) : undefined);
+      if (what !== undefined) return `${formatGuestTitle(guest)} ${what} when the run ${hasEnded ? 'ends' : 'pauses'}`;
+    }
+  }
+  return undefined;
+}
+
+function listStatementsAbout(guest: SimGuest, journal: RunHistory['journal']): string {
+  const reports = journal.flatMap(({ event }) => {
+    if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
+    if (event.type === 'run.abandoned') return event.unfinished ?? [];
+    return event.type === 'node.done' ? [event] : [];
+  });
+  return reports.flatMap(({ node, left }) => (node === formatGuestTitle(guest) ? left : [])).join('\n');
+}
+
+function findUnexcusedLock({ vmid }: SimGuest, facts: RunHistory['facts'], said: string): string | undefined {
+  const types = facts.map(({ event }) => ('owner' in event && event.owner === 'proxroll' && event.vmid === vmid ? event.type : undefined));
+  const start = types.lastIndexOf('backup.started');
+  const last = facts[types.lastIndexOf('backup.lock')]?.event;
+  if (last?.type !== 'backup.lock' || !last.isHeld) return undefined;
+  if (!types.includes('backup.ended', start))
+    return said.includes('did not finish in time') ? undefined : 'is still locked by its running backup';
+  const wasHindered = facts.slice(start).some(({ event }) => ['node.down', 'node.left', 'node.cut', 'quorum'].includes(event.type));
+  return wasHindered && said.includes(`unlock ${vmid}`) ? undefined : 'keeps the lock of its backup';
+}
+
+function findSnapshotLeftover(
+  { vmid, snapshots, spec, lock, lockedForSnapshot, lockedForBackupOf }: SimGuest,
+  said: string,
+): string | undefined {
+  if (lockedForBackupOf !== undefined || spec.snapshots?.includes(temporarySnapshot) === true) return undefined;
+  if (lockedForSnapshot === temporarySnapshot && !said.includes(`unlock ${vmid}`)) return `stays locked (${lock ?? ''}) without advice`;
+  return snapshots.includes(temporarySnapshot) && !said.includes(`delsnapshot ${vmid} ${temporarySnapshot}`)
+    ? "keeps its backup's temporary snapshot without advice"
+    : undefined;
+}
