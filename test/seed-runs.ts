@@ -20,6 +20,7 @@ import type { NodeSpec, WorldSpec } from '../sim/world/spec.ts';
 import { scenarioActionSchema } from '../sim/scenario/action-schema.ts';
 import { drawBadKernel, drawCanaries } from './seed-bad-updates.ts';
 import { drawCanaryBackups, drawUpgradedCanaryNode } from './seed-canaries.ts';
+import { drawBackupFaults } from './seed-backups.ts';
 import { drawBrokenReturn } from './seed-returns.ts';
 import { configSchema } from '../src/config/schema.ts';
 import { drawHaServiceUpdate } from './seed-ha-updates.ts';
@@ -87,6 +88,7 @@ function generateScenario(seed: number): GeneratedScenario {
       ...drawCanaryBackups(seed, uniformWorld, config),
       ...drawBadKernel(seed, uniformWorld),
       ...drawBrokenReturn(seed, uniformWorld),
+      ...drawBackupFaults(seed, uniformWorld),
       ...(start.approved === 'stored' ? drawChangesAfterApproval(seed, uniformWorld) : []),
     ],
     world = uniformWorld,

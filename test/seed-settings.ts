@@ -14,6 +14,7 @@ import {
   drawClientWork,
   patchStorageGuest,
 } from './seed-servers.ts';
+import { addBackupSettings } from './seed-backups.ts';
 import { useSelectors } from './seed-selectors.ts';
 import { addNegativeHaRules, offerPve93 } from './seed-proxmox.ts';
 import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter } from './seed-underneath.ts';
@@ -500,6 +501,7 @@ const settings: Readonly<Record<string, Setting>> = {
   restart_for_fixes: { chance: 0.15, set: chooseFixRestarts },
   'reboot: always for guests and machines': { chance: 0.15, set: restartAfterEveryUpgrade },
   'upgrade: command': { chance: 0.15, set: leaveToUpdateCommands },
+  backup: { chance: 0.15, set: (drawn, stream) => addBackupSettings(drawn, stream, drawOperatingSystem) },
   // This comes last, because the other settings write the keys that it translates.
   selectors: { chance: 0.35, set: useSelectors },
 };
