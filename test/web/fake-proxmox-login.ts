@@ -29,6 +29,7 @@ export const administrator: Granted = {
   'VM.PowerMgmt': 1,
   'VM.Migrate': 1,
   'VM.Snapshot': 1,
+  'VM.Backup': 1,
   'VM.Console': 1,
   'VM.GuestAgent.Unrestricted': 1,
 };

@@ -1,6 +1,6 @@
 /** Adds everyday obstacles to a cluster, several at a time, because advice tends to go wrong where they combine. */
 import type { RandomStream } from '../../../sim/runtime/random.ts';
-import { GiB, type GuestSpec, type MachineSpec } from '../../../sim/world/spec.ts';
+import { GiB, type GuestSpec, type MachineSpec, type NodeSpec, type StorageSpec } from '../../../sim/world/spec.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
 import { addBridge, addFile, appendConfig, editGuests, editNodes, editWorld, listGuests, listNodeNames, type ChangedSite } from './site.ts';
 
@@ -163,6 +163,23 @@ function addSome(site: ChangedSite, victim: Victim, obstacles: readonly GuestObs
   return all(...random.shuffled(obstacles).slice(0, 1 + random.int(most)))(site, victim, random);
 }
 
+/** Adds a container whose backup storage is full, offline, unsuitable or unknown. */
+function addGuestWithUnusableBackupStorage(site: ChangedSite, random: RandomStream): ChangedSite {
+  const vault = { type: 'nfs', content: 'backup' };
+  const withVault = (spec: StorageSpec) => editWorld(site, { storages: { ...site.world.storages, vault: { ...vault, ...spec } } });
+  const isOffline = ({ missingStorages = [] }: NodeSpec) => ({ missingStorages: [...missingStorages, 'vault'] });
+  const changed = random.pick([
+    withVault({ totalBytes: 100 * GiB, usedBytes: 100 * GiB }),
+    editNodes(withVault({}), [site.ownNode], isOffline),
+    withVault({ content: 'iso' }),
+    site,
+  ]);
+  const guest: GuestSpec = { kind: 'lxc', name: 'photos', on: site.ownNode, memoryBytes: GiB / 4, inside: { pending } };
+  return editWorld(addSettings(changed, 'guests.patch.872: { name: photos, snapshot: false, backup: vault }'), {
+    guests: { ...site.world.guests, 872: guest },
+  });
+}
+
 export function addObstacles(start: ChangedSite, random: RandomStream): ChangedSite {
   let site = start;
   const running = listGuests(site).filter(([, { status = 'running', template }]) => status === 'running' && template !== true);
@@ -182,7 +199,8 @@ export function addObstacles(start: ChangedSite, random: RandomStream): ChangedS
     site = editWorld(addSettings(site, 'machines.annex: { kind: linux, host: 192.0.2.87 }'), { machines });
   }
   for (const add of random.shuffled(clusterObstacles).slice(0, random.int(3))) site = add(site, random);
-  return random.chance(0.3) ? addGuestWithOwnUpdates(site, random) : site;
+  if (random.chance(0.3)) site = addGuestWithOwnUpdates(site, random);
+  return random.chance(0.3) ? addGuestWithUnusableBackupStorage(site, random) : site;
 }
 
 /** Adds a guest that only an `update` command can update, and whose entry lacks a setting for that. */

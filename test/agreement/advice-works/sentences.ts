@@ -406,6 +406,19 @@ const clusterSentences: readonly Sentence[] = [
   ],
   [/if there is still no recent backup, make one(?= on \S+: «vzdump )/, doNothing],
   [
+    /free space on storage ([\w.-]+)/,
+    (site, { words: [storage = ''] }) =>
+      editWorld(site, { storages: { ...site.world.storages, [storage]: { ...site.world.storages?.[storage], usedBytes: 0 } } }),
+  ],
+  [
+    /name another storage in the setting backup/,
+    (site, reading) => {
+      const storages = { ...site.world.storages, archive: { type: 'nfs', content: 'backup' } };
+      const [path, name] = [getEntryPath(site, reading), site.world.guests?.[reading.vmids[0] ?? 0]?.name];
+      return editSetting(editSetting(editWorld(site, { storages }), [...path, 'name'], name), [...path, 'backup'], 'archive');
+    },
+  ],
+  [
     /free up space on storage (\S+) of the other nodes/,
     (site, { words: [storage = ''] }) =>
       editNodes(site, listNodeNames(site), ({ storageRoom }) => {

@@ -84,7 +84,7 @@ export function readIntent(guest: Guest, config: WrittenConfig): GuestIntent {
   const policies = readMostSpecific(policy, guest, (value) => value);
   const choices = readMostSpecific(patch, guest, (entry) => (entry === 'never' ? undefined : entry !== false));
   const isForbidden = readMostSpecific(patch, guest, (entry) => entry === 'never' || undefined).length > 0;
-  const settings = ['snapshot', 'checks', 'update', 'upgrade', 'reboot', 'hold_paths', 'ssh'].map(
+  const settings = ['snapshot', 'backup', 'checks', 'update', 'upgrade', 'reboot', 'hold_paths', 'ssh'].map(
     (key) => [key, readMostSpecific(patch, guest, (entry) => (typeof entry === 'object' ? entry[key] : undefined))] as const,
   );
   const isChosen = choices[0] === true && !isMachine(guest, config);

@@ -25,6 +25,7 @@ export async function observeSpelling(trial: Trial, { config, targets }: Spelled
   for (const entry of program.world.log.entries) add(...describeEvent(entry));
   for (const { machine, action } of program.world.log.commands) add(`commands for ${machine}`, action);
   for (const { title, snapshots } of program.world.guests.all) add(`snapshots left on ${title}`, String(snapshots.length));
+  for (const { vmid, storage, owner } of program.world.backups.all) add(`backups of guest ${vmid}`, `by ${owner} on ${storage}`);
   return observations;
 }
 
@@ -39,7 +40,7 @@ async function readPlan(program: SimulatedProgram, targets: readonly string[]): 
   const blockers = findings.filter(({ severity }) => severity === 'blocker').map(({ check, subject }) => `${check} blocks ${subject}`);
   const fields = listFields('plan', plan)
     .filter((line) => !line.startsWith('plan.targets.requested'))
-    .map((line) => line.replace(/, with guests\.patch\.\d+: \{ name: [^,]+, snapshot: false \}/, ''))
+    .map((line) => line.replaceAll(/, with guests\.patch\.\d+: \{ name: [^,]+, (snapshot|backup): \S+ \}/g, ''))
     .map((line) => line.replaceAll(/(config\.yaml):\d+/g, '$1'));
   return [`exit code ${exit}`, ...blockers, ...fields, `digest ${digest}`];
 }

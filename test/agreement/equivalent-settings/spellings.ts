@@ -98,13 +98,20 @@ function listPatchEntries(
   if (first === undefined) return exclusion === undefined ? [] : [[selector, exclusion]];
   if (/^((ct|vm):)?\d+$/.test(selector)) return members.map((member) => [selector, toVmidEntry(member)]);
   const isEqual = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
-  // Only a VMID can have `ssh`. A snapshot is given to the whole group, and taken away from those that do not want it.
+  // Only a VMID can have `ssh`. A snapshot or a backup is given to the whole group, and taken away from those that do not want it.
+  const backup = patched.map((patch) => patch['backup']).find((storage) => typeof storage === 'string');
   const common: Entries = {
     ...filterEntries(first, (key, value) => key !== 'ssh' && patched.every((patch) => isEqual(patch[key], value))),
+    ...(patched.some((patch) => patch['snapshot'] === 'if-possible') ? { snapshot: 'if-possible' } : {}),
     ...(patched.some((patch) => patch['snapshot'] === true) ? { snapshot: true } : {}),
+    ...(backup === undefined ? {} : { backup }),
   };
   const exceptions = members.flatMap((member): readonly (readonly [string, PatchEntry])[] => {
-    const wanted = member.patch && { ...('snapshot' in common ? { snapshot: false } : {}), ...member.patch };
+    const wanted = member.patch && {
+      ...('snapshot' in common ? { snapshot: false } : {}),
+      ...('backup' in common ? { backup: false } : {}),
+      ...member.patch,
+    };
     const rest = wanted && filterEntries(wanted, (key, value) => !isEqual(common[key], value));
     return rest !== undefined && Object.keys(rest).length === 0 ? [] : [[member.guest.vmid, toVmidEntry({ ...member, patch: rest })]];
   });

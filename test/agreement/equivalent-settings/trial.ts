@@ -49,6 +49,7 @@ export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope)
   const stream = new SeededRandom(seed).stream('equivalent settings');
   const restartStream = new SeededRandom(seed).stream('reboot: always');
   const commandStream = new SeededRandom(seed).stream('upgrade: command');
+  const backupStream = new SeededRandom(seed).stream('backup');
   const config = (parse(cluster.config) ?? {}) as WrittenConfig;
   const owned = Object.entries(cluster.world.guests ?? {}).map(([vmid, spec]) =>
     readIntent({ ...spec, vmid, name: spec.name ?? `${spec.kind === 'lxc' ? 'ct' : 'vm'}${vmid}` }, config),
@@ -71,7 +72,8 @@ export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope)
     const drawn = intent === victim ? { snapshot: true, ...settings } : stream.pick(furtherSettings);
     const restarting = restartStream.chance(0.25) ? { reboot: 'always', ...drawn } : drawn;
     const added = 'update' in drawn && commandStream.chance(0.4) ? { ...restarting, upgrade: 'command' } : restarting;
-    return { ...addWork(intent, inside, added), hasHook, isTarget: hasTargets };
+    const worked = addWork(intent, inside, added);
+    return { ...(backupStream.chance(0.3) ? takeSnapshotAway(worked, backupStream) : worked), hasHook, isTarget: hasTargets };
   });
   const grouped = addGroups(intents);
   const interruption = victim && drawInterruption(victim.guest.name, course);
@@ -102,6 +104,18 @@ function addWork(intent: GuestIntent, damage: OsSpec, settings: Entries): GuestI
       ...needsOwnEntry,
       patch: needsOwnEntry.patch || Object.entries(settings).some(([key, value]) => patch?.[key] !== value),
     },
+  };
+}
+
+/** A container loses its support for snapshots. The storage `local` exists in every world, and has no backup of the guest yet. */
+function takeSnapshotAway(intent: GuestIntent, stream: RandomStream): GuestIntent {
+  const settings = stream.pick([{ snapshot: 'if-possible' }, { snapshot: 'if-possible', backup: 'local' }, { backup: 'local' }]);
+  const { guest, patch, needsOwnEntry } = intent;
+  return {
+    ...intent,
+    guest: guest.kind === 'lxc' ? { ...guest, withoutSnapshots: true } : guest,
+    patch: { ...patch, ...settings },
+    needsOwnEntry: { ...needsOwnEntry, patch: true },
   };
 }
 

@@ -73,6 +73,7 @@ async function compareWithRealRun(
   return [
     ...listUnmatchedLines('end', [realEnd], [rehearsedEnd]),
     ...listUnmatchedLines('interruption', countInterruptions(program.world.log.entries, nodes), countInterruptions(acts, nodes)),
+    ...listUnmatchedLines('backup', listBackups(program.world.log.entries), listBackups(acts)),
   ];
 }
 
@@ -88,6 +89,11 @@ function countInterruptions(
     )
     .map(({ subject }) => subject);
   return [...new Set(subjects)].map((subject) => `${subject}, ${subjects.filter((other) => other === subject).length} times`);
+}
+
+/** Reads the lines in which the simulated world says that a backup has begun, or has frozen its guest. */
+function listBackups(lines: readonly { readonly subject: string; readonly text: string }[]): readonly string[] {
+  return lines.flatMap(({ subject, text }) => (/^(backup to \S+ begins|is frozen for its backup)$/.test(text) ? `${subject} ${text}` : []));
 }
 
 function drawTargets({ nodePlans, machines = [] }: Plan, seed: number): readonly string[] {
@@ -115,6 +121,7 @@ const surpriseFields: readonly string[] = [
   'shutdownMs',
   'answersAfterMs',
   'resyncMs',
+  'backupMs',
   // Clients come and go between two commands, because the simulated clock runs on while `rehearse` loads the simulator.
   'work',
   'neverReturns',

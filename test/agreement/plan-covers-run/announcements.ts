@@ -2,6 +2,7 @@
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { answering } from '../../web/page-fixture.ts';
+import type { ProtectionAnnouncement } from './backups.ts';
 
 export interface Announcement {
   readonly view: string;
@@ -9,6 +10,8 @@ export interface Announcement {
   readonly interrupted: string;
   /** The passages that announce a restart as possible. */
   readonly possible: string;
+  /** The start dialog has none, because it names only interruptions. */
+  readonly protection?: ProtectionAnnouncement;
 }
 
 const guestList = String.raw`(?:(?:vm|ct) \d+ \([^)]*\)(?:, )?)+`;
@@ -33,6 +36,11 @@ export function parsePlanText(text: string): Announcement {
     view: 'the plan',
     interrupted: [...listNames(certainRestart), ...possible, ...guests].join('\n'),
     possible: possible.join('\n'),
+    protection: {
+      view: 'the plan',
+      hasDetails: true,
+      describe: (title) => entries.flatMap(({ name, facts }) => (name.startsWith(`${title} `) ? facts : [])).join('\n'),
+    },
   };
 }
 
@@ -44,10 +52,12 @@ export async function sendAdvanceNotice(program: SimulatedProgram): Promise<Anno
   program.nextStartMs = Math.ceil(program.clock.now()) + 3_600_000;
   await program.calls(['notify', 'plan']);
   const facts = notice?.facts.filter(({ name }) => name === 'reboots' || name === 'guests down') ?? [];
-  return toAnnouncement(
-    'the advance notice',
-    facts.flatMap(({ value }) => value.split('; ')),
-  );
+  const view = 'the advance notice';
+  const allFacts = notice?.facts ?? [];
+  const describe = (title: string) => allFacts.flatMap(({ name, value }) => (value.includes(`${title} `) ? name : [])).join('\n');
+  // A freeze is no restart, so it must not pass as the announcement of one.
+  const passages = facts.flatMap(({ value }) => value.split('; ')).filter((text) => !text.includes('frozen'));
+  return { ...toAnnouncement(view, passages), protection: { view, hasDetails: false, describe } };
 }
 
 /** Returns `undefined` if the web UI does not offer to start the latest plan. */

@@ -34,6 +34,12 @@ export const changesAfterApproval: readonly ChangeAfterApproval[] = [
   },
 ];
 
+/** In half of the clusters with backups, the plan is approved before the setting `backup` was added. */
+export function removeBackupSettings(config: Settings, stream: RandomStream): Settings {
+  const text = JSON.stringify(config, (key, value: unknown) => (key === 'backup' && typeof value === 'string' ? undefined : value));
+  return stream.chance(0.5) ? (JSON.parse(text) as Settings) : config;
+}
+
 export function editConfig(text: string, edit: (config: Settings) => Settings): string {
   return stringify(edit((parse(text) ?? {}) as Settings), { aliasDuplicateObjects: false });
 }

@@ -1,7 +1,7 @@
 /**
  * The plan covers the run: without faults, the plan, the advance notice and the start dialog name every guest, node and other machine that
  * goes down, and a run that is bound to a plan interrupts nothing else, whatever has changed since. In turn, they say that a machine may
- * restart only if one of its updates can cause that.
+ * restart only if one of its updates can cause that. The plan and the notice also name every backup and every freeze.
  *
  * Every fifth seed lets the timer run without an approval. The others approve a plan and then change something. In half of those, newer
  * updates and a VM appear too.
@@ -12,7 +12,8 @@ import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { openCluster, type TestCluster } from '../clusters.ts';
 import { openStartDialog, parsePlanText, sendAdvanceNotice, type Announcement } from './announcements.ts';
-import { changesAfterApproval, editConfig, publishUpdatesAndCreateVm } from './changes.ts';
+import { listUnannouncedBackups } from './backups.ts';
+import { changesAfterApproval, editConfig, publishUpdatesAndCreateVm, removeBackupSettings } from './changes.ts';
 
 export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Promise<readonly string[]> {
   const change = changesAfterApproval[(seed % (changesAfterApproval.length + 1)) - 1];
@@ -26,7 +27,12 @@ export async function checkPlanCoversRun(cluster: TestCluster, seed: number): Pr
   if (change === undefined) return announceAndRun(program, ['plan']);
 
   const { description, getEarlierConfig = (same) => same, apply } = change;
-  program.config = editConfig(config, (settings) => getEarlierConfig(settings, new SeededRandom(seed).stream('earlier-config')));
+  program.config = editConfig(config, (settings) =>
+    getEarlierConfig(
+      removeBackupSettings(settings, new SeededRandom(seed).stream('earlier backups')),
+      new SeededRandom(seed).stream('earlier-config'),
+    ),
+  );
   const violations = await announceAndRun(program, ['approve', '--yes'], async () => {
     program.config = config;
     await apply?.(program);
@@ -59,7 +65,11 @@ async function announceAndRun(program: SimulatedProgram, command: readonly strin
   const unannounced = listInterruptedMachines(program).flatMap((name) =>
     announcements.flatMap(({ view, interrupted }) => (mentions(interrupted, name) ? [] : `${name} went down, but ${view} did not say so`)),
   );
-  return [...unannounced, ...groundless, ...groundlessInNotice];
+  const backups = listUnannouncedBackups(
+    program.world,
+    announcements.flatMap(({ protection }) => protection ?? []),
+  );
+  return [...unannounced, ...backups, ...groundless, ...groundlessInNotice];
 }
 
 function listInterruptedMachines({ world, config }: SimulatedProgram): readonly string[] {
