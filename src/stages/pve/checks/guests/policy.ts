@@ -47,7 +47,7 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
 type PolicyProblem = { readonly severity: FindingSeverity; readonly evidence: string } & (
   | { readonly kind: 'unknown'; readonly vmid: number }
   | { readonly kind: 'conflict' | 'left-to-ha' }
-  | { readonly kind: 'block'; readonly servesCluster: boolean }
+  | { readonly kind: 'block'; readonly mayServeCluster: boolean }
 );
 
 function findPolicyProblem(guest: GuestFacts, context: PreflightContext): PolicyProblem | undefined {
@@ -65,7 +65,12 @@ function findPolicyProblem(guest: GuestFacts, context: PreflightContext): Policy
     };
   const policy = getGuestPolicy(guest, config);
   if (policy === 'block' && !keepsGuestInPlace(guest, context))
-    return { kind: 'block', servesCluster: servesCluster(guest, cluster), severity, evidence: `block${formatPolicySource(guest, config)}` };
+    return {
+      kind: 'block',
+      mayServeCluster: mayServeCluster(guest, cluster),
+      severity,
+      evidence: `block${formatPolicySource(guest, config)}`,
+    };
   return policy === 'leave' && isHaManagedGuest(guest, cluster) ? { kind: 'left-to-ha', severity, evidence: 'leave' } : undefined;
 }
 
@@ -106,7 +111,7 @@ function describePolicyProblem(
       return toFinding(
         `${isOne ? 'keeps' : 'keep'} ${node} from rebooting`,
         `${their} policy is ${problem.evidence}`,
-        problem.servesCluster && settings.length > 0 ? settings : [{ how: `stop ${them}` }, ...settings],
+        problem.mayServeCluster && settings.length > 0 ? settings : [{ how: `stop ${them}` }, ...settings],
       );
     }
     case 'left-to-ha':
@@ -120,10 +125,15 @@ function describePolicyProblem(
   }
 }
 
-/** Stopping a guest that provides a vote, a route or a storage to the cluster would only cause the next refusal. */
-function servesCluster(guest: GuestFacts, cluster: ClusterState): boolean {
+/**
+ * Stopping a guest that provides a vote, a route or a storage to the cluster would only cause the next refusal. While a guest's node is
+ * offline or does not report it, the guest cannot be identified as such a server.
+ */
+function mayServeCluster(guest: GuestFacts, cluster: ClusterState): boolean {
   const identity = guestToMachineIdentity(guest);
+  const isReported = guest.status.known && cluster.nodes.some(({ name, online }) => name === guest.node && online);
   return (
+    !isReported ||
     providesQuorumVote(identity, cluster) ||
     isClusterRouter(guest.vmid, cluster) ||
     listStoragesProvidedByMachine(identity, cluster).length > 0

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../../../../../src/model/guests/guest.ts';
-import { knownValue } from '../../../../../src/model/query-result.ts';
+import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { gib } from '../../../../../src/model/text/format.ts';
 import { cluster, clusterState, config, guest, ha, quorum, service, volume } from '../../../../builders.ts';
 import { buildThreeNodes, runCheck, type CheckInput } from '../check-table.ts';
@@ -108,6 +108,17 @@ test('does not suggest stopping the guest that runs the quorum device', () => {
     findings.map(({ fixes }) => fixes?.[0]?.how),
     ['let proxroll migrate it', 'stop it'],
   );
+});
+
+test('does not suggest stopping a guest whose node is offline or does not report it', () => {
+  for (const facts of [
+    { nodes: buildThreeNodes(), guests: [guest(101, { status: unknownValue('no status') })] },
+    { nodes: buildThreeNodes('pve2', {}, { online: false }), guests: [guest(101, { node: 'pve2' })] },
+  ]) {
+    const [finding] = runCheck('guest-policy', { cluster: clusterState(facts), config: config({ guests: { policy: { all: 'block' } } }) });
+    assert.match(finding?.advice ?? '', /^let proxroll /);
+    assert.doesNotMatch(finding?.advice ?? '', /stop it/);
+  }
 });
 
 test('reports guests with different obstacles together if one line is the best fix for all, but keeps a small repair apart', () => {
