@@ -93,6 +93,12 @@ export const proofCatalog = {
     variants: [['trixie']],
     cost: { minutes: 10, memoryGib: 2 },
   },
+  distributions: {
+    usage: 'DEB',
+    summary: 'the recipes for Arch Linux and openSUSE with the real pacman and zypper, and a guest that has only BusyBox',
+    variants: [['trixie']],
+    cost: { minutes: 18 },
+  },
   systems: {
     usage: 'DEB',
     summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf",

@@ -9,6 +9,7 @@ import { proveCertificates } from '../certificates/prove.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { proveCompose } from '../compose/prove.ts';
 import { proveDevices } from '../devices/prove.ts';
+import { proveDistributions } from '../distributions/prove.ts';
 import { proveExporters } from '../exporters/prove.ts';
 import { proveGuests } from '../guests/prove.ts';
 import { proveLoaders } from '../loaders/prove.ts';
@@ -50,6 +51,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   'approved-versions': proveApprovedVersions,
   'update-commands': proveUpdateCommands,
   compose: proveCompose,
+  distributions: proveDistributions,
   systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
   'patched-guests': provePatchedGuests,
   handover: proveHandover,
