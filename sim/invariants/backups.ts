@@ -92,7 +92,8 @@ export function checkNoBackupLockLeft(history: RunHistory): string | undefined {
   );
   for (const [position, { at, event }] of journal.entries()) {
     const hasEnded = event.type === 'run.finished' || event.type === 'run.abandoned';
-    if (!hasEnded && (event.type !== 'run.paused' || event.code !== 'asked')) continue;
+    // A service that is stopped cannot wait for vzdump, which goes on in its own unit and then removes its lock.
+    if (!hasEnded && (event.type !== 'run.paused' || event.code !== 'asked' || event.headline.includes('asked to stop'))) continue;
     const isFinal = hasEnded && position === journal.length - 1;
     for (const guest of guests) {
       const said = listStatementsAbout(guest, journal.slice(0, position + 1));
