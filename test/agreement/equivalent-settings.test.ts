@@ -13,7 +13,7 @@ const checks: readonly (readonly [TestCluster, seed: number, TrialScope, readonl
   [readSite('two-nodes'), 1, 'any', [otherCase]],
   [readSite('two-nodes'), 21, 'targets', ['vmid, excluding the others', 'name, excluding the others', 'pool', 'type']],
   [readSite('single-node'), 3, 'targets', ["the owner's", 'old keys']],
-  [readSite('home-cluster'), 16, 'targets', ['name', 'tag', otherCase]],
+  [readSite('home-cluster'), 9, 'targets', ['name', 'tag', otherCase]],
   [readSite('office'), 6, 'targets', ["the owner's", 'pool']],
   [generateRandomCluster(7), 7, 'targets', ['name', 'type', 'old keys']],
 ];

@@ -73,7 +73,11 @@ export function drawTrial(cluster: TestCluster, seed: number, scope: TrialScope)
     const restarting = restartStream.chance(0.25) ? { reboot: 'always', ...drawn } : drawn;
     const added = 'update' in drawn && commandStream.chance(0.4) ? { ...restarting, upgrade: 'command' } : restarting;
     const worked = addWork(intent, inside, added);
-    return { ...(backupStream.chance(0.3) ? takeSnapshotAway(worked, backupStream) : worked), hasHook, isTarget: hasTargets };
+    return {
+      ...(intent !== victim && backupStream.chance(0.4) ? takeSnapshotAway(worked, backupStream) : worked),
+      hasHook,
+      isTarget: hasTargets,
+    };
   });
   const grouped = addGroups(intents);
   const interruption = victim && drawInterruption(victim.guest.name, course);
