@@ -14,12 +14,12 @@ const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.
 const toSeconds = (time: string) => Date.parse(`${time}Z`) / 1000;
 
 /** The simulation begins on Sunday, 2026-03-01, at 04:00. */
-async function createSite(nodeSettings = '', more = '', guestSettings = '') {
+async function createSite(nodeSettings = '', more = '', guestSettings = '', patch = 'all') {
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: { pending } }, guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { pending } } } },
     ownNode: 'pve1',
     config: `time_zone: UTC
-guests: { patch: all }
+guests: { patch: ${patch} }
 receivers: { us: { kind: mail, to: [root] } }
 schedules:
   nightly: { schedule: daily 03:00, stages: guests${guestSettings} }
@@ -268,6 +268,25 @@ test('a run whose approved security update has left the repository is no success
   assert.equal((await readSchedules())[0]?.lastSuccessAtMs, undefined);
   assert.match(await type('status'), /incomplete .* not patched: ct 110 \(wiki\): an approved security update can no longer be installed/);
 });
+
+for (const upgrade of ['all', 'command'])
+  test(`with upgrade: ${upgrade}, a run whose update command declines is no success of its schedule, until the command works`, async () => {
+    const patch = `{ wiki: { upgrade: ${upgrade}, update: update-wiki } }`;
+    const { wiki, fireTimer, type, readSchedules, readMetrics } = await createSite('', '', '', patch);
+    await type('metrics');
+    wiki.updateCommand = { exitCode: 75 };
+    for (const day of ['02', '03']) {
+      assert.equal(await fireTimer(`2026-03-${day}T03:00`), 0);
+      assert.equal(wiki.apt.pending.length, upgrade === 'all' ? 0 : 1);
+      const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
+      assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['incomplete', undefined]);
+    }
+    assert.match(await type('status'), /not patched: ct 110 \(wiki\): the update command declined to update \(exit code 75/);
+    assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
+    wiki.updateCommand = {};
+    await fireTimer('2026-03-04T03:00');
+    assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-06T03:00'));
+  });
 
 test('a guest that is stopped or on hold is named, but its schedule does not become stale', async () => {
   for (const cause of ['stopped', 'on hold']) {

@@ -8,8 +8,9 @@ import type { RunOutcome } from '../../model/run/outcome.ts';
 import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatShortList } from '../../model/text/format.ts';
+import { listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { getRunOutcome, hasTurnFailed } from './outcome.ts';
-import type { RunState } from './run-state.ts';
+import type { MachinePatchOutcome, RunState } from './run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 
 /** Lists each machine that still has work after the run, with its most serious reason. */
@@ -17,7 +18,7 @@ export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachin
   const all = [
     ...listLostSecurityUpdates(state),
     ...state.nodesDone.flatMap((turn) =>
-      listRemainingMachineWork(turn).map((why) => ({ subject: turn.node, why, preventsSuccess: hasTurnFailed(turn) })),
+      listRemainingMachineWork(turn).map((why) => ({ subject: turn.node, why, preventsSuccess: hasTurnLeftFault(turn, state) })),
     ),
     ...(state.unhealthy ?? []).map(({ subject, problem }) => ({ subject, why: problem, preventsSuccess: true })),
     ...listSkippedMachines(state)
@@ -33,6 +34,11 @@ export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachin
   for (const machine of [...all.filter(({ preventsSuccess }) => preventsSuccess), ...all])
     if (!bySubject.has(machine.subject)) bySubject.set(machine.subject, machine);
   return [...bySubject.values()];
+}
+
+/** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
+function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
+  return hasTurnFailed(turn) || listRemainingWorkNotes(turn.node, state).length > 0;
 }
 
 /** A reason that is not known to be harmless counts as a fault. */
