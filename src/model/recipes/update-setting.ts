@@ -2,6 +2,7 @@
 import { shippedRecipes } from './shipped-recipes.mjs';
 
 const recipePrefix = 'recipe:';
+const recipesWithoutArguments: ReadonlySet<string> = new Set(['arch', 'opensuse', 'home-assistant-os']);
 
 export interface RecipeCall {
   readonly name: string;
@@ -19,7 +20,10 @@ const wordPattern = /(?:'[^'\n]*'|"[^"\n]*"|[^\s'"\\;&|<>()$`*?~#])+/g;
 
 export function parseUpdateSetting(setting: string): UpdateSetting {
   const text = setting.trim();
-  if (!text.startsWith(recipePrefix)) return { kind: 'command' };
+  if (!text.startsWith(recipePrefix)) {
+    const problem = findMisplacedRecipe(text);
+    return problem === undefined ? { kind: 'command' } : { kind: 'invalid', problem };
+  }
   const name = text.slice(recipePrefix.length).split(/\s/, 1)[0] ?? '';
   const script = shippedRecipes.get(name);
   if (script === undefined) {
@@ -30,7 +34,24 @@ export function parseUpdateSetting(setting: string): UpdateSetting {
   // No shell reads the arguments, so `&& reboot` or `/opt/*` would not do what its author expects.
   const stray = /[^ \t]/.exec(rest.replaceAll(wordPattern, ''))?.[0];
   if (stray !== undefined) return { kind: 'invalid', problem: describeStrayCharacter(stray) };
-  return { kind: 'recipe', recipe: { name, script, arguments: (rest.match(wordPattern) ?? []).map(removeQuotes) } };
+  const recipe = { name, script, arguments: (rest.match(wordPattern) ?? []).map(removeQuotes) };
+  const problem = findArgumentProblem(recipe);
+  return problem === undefined ? { kind: 'recipe', recipe } : { kind: 'invalid', problem };
+}
+
+/** A shell would take such a recipe for a missing program, and only the run would show that. */
+function findMisplacedRecipe(code: string): string | undefined {
+  if (/^recipes? *:/i.test(code)) return `must begin with exactly "${recipePrefix}" to name a recipe`;
+  const unquoted = code.replaceAll(/'[^']*'|"[^"]*"/g, "''");
+  const name = /[;&|\n][ \t]*recipe:([\w-]+)/.exec(unquoted)?.[1];
+  if (name === undefined || !shippedRecipes.has(name)) return undefined;
+  return `cannot combine ${recipePrefix}${name} with shell code: name it alone, or copy /usr/share/proxroll/update/${name} to the machine and call the copy`;
+}
+
+function findArgumentProblem({ name, arguments: { length } }: RecipeCall): string | undefined {
+  if (name === 'docker-compose' && length === 0)
+    return `must name at least one folder with a Compose file, as in: ${recipePrefix}${name} /opt/app`;
+  return length > 0 && recipesWithoutArguments.has(name) ? `has arguments, but ${recipePrefix}${name} takes none` : undefined;
 }
 
 function describeStrayCharacter(character: string): string {

@@ -17,7 +17,9 @@ function readProblem(text: string): string {
 for (const name of readdirSync(folder))
   test(`the script ${name} is a recipe that every route can deliver`, () => {
     const script = readScript(name);
-    assert.deepEqual(parseUpdateSetting(`recipe:${name}`), { kind: 'recipe', recipe: { name, script, arguments: [] } });
+    const folders = name === 'docker-compose' ? ['/opt/app'] : [];
+    const setting = parseUpdateSetting([`recipe:${name}`, ...folders].join(' '));
+    assert.deepEqual(setting, { kind: 'recipe', recipe: { name, script, arguments: folders } });
     assert.match(script, /^#!\/bin\/sh\n/, 'a delivered recipe is run by sh');
     assert.doesNotMatch(script, /[^\n\t -~]/, 'only ASCII is known to pass qm guest exec unchanged');
     assert.ok(script.length <= 16_384, 'the script is quoted for several shells, and must then fit into one argument of 128 KiB');
@@ -45,6 +47,24 @@ test('refuses shell syntax after a recipe', () => {
   assert.match(readProblem('recipe:docker-compose ~/app'), /^has ~ in the arguments/);
   assert.equal(readProblem('recipe:docker-compose "/opt/my app'), 'has a " that is not closed');
   assert.equal(readProblem('recipe:pihole\npihole -g'), 'must be one line if it names a recipe');
+});
+
+test('refuses a misspelt prefix', () => {
+  for (const text of ['Recipe:pihole', 'RECIPE:pihole', 'recipes:pihole', 'recipe :pihole'])
+    assert.equal(readProblem(text), 'must begin with exactly "recipe:" to name a recipe');
+});
+
+test('refuses a recipe that shell code calls like a program', () => {
+  for (const before of ['true && ', 'false || ', 'cd /opt;', 'true\n', 'yes | '])
+    assert.match(readProblem(`${before}recipe:pihole`), /^cannot combine recipe:pihole with shell code: name it alone, or copy /);
+  for (const text of ['true && recipe:own-program', 'true; echo recipe:pihole', "echo 'next; recipe:pihole'"])
+    assert.deepEqual(parseUpdateSetting(text), { kind: 'command' });
+});
+
+test('refuses a missing folder, and arguments that a recipe would ignore', () => {
+  assert.match(readProblem('recipe:docker-compose'), /^must name at least one folder with a Compose file/);
+  for (const name of ['arch', 'opensuse', 'home-assistant-os'])
+    assert.equal(readProblem(`recipe:${name} --dry-run`), `has arguments, but recipe:${name} takes none`);
 });
 
 test('a plan identifies shell code by its text, as earlier releases did', () => {
