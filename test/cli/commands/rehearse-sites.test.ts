@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { openCluster } from '../../agreement/clusters.ts';
+import { addApplications } from '../../docs/container-applications.ts';
+import { readTasks } from '../../docs/task-blocks.ts';
 import { changeSite } from '../../sites/change-site.ts';
 import { readSite } from '../../sites/sites.ts';
 
@@ -31,4 +33,17 @@ test('lists only nodes in the table of nodes, and says that CVE ids are not copi
     ['pve2'],
   );
   assert.ok(missing.includes('CVE ids; CVE-0000-0000 stands for those that a changelog names'));
+});
+
+test("rehearses the manual's configuration for all containers, with the backups that a run would make", async () => {
+  const [config] = readTasks().get('Patch all containers and their applications') ?? [];
+  assert.ok(config?.kind === 'config');
+  const program = await openCluster(changeSite(readSite('single-node'), { ...addApplications(), config: config.text }));
+  const { exit, out } = await program.calls(['rehearse', 'type:ct']);
+  assert.doesNotMatch(out, /SAFETY VIOLATION|differ/);
+  assert.equal(exit, Exit.ok, out);
+  // One container is stopped. The fifth one with a bind mount, ct 122, has a recent backup.
+  assert.equal([...out.matchAll(/ct \d+ \(\S+\): done/g)].length, 24);
+  const backedUp = [...out.matchAll(/ct (\d+) +backup to usb-backup begins/g)].map(([, vmid]) => Number(vmid));
+  assert.deepEqual(backedUp.sort(), [121, 123, 124, 125]);
 });
