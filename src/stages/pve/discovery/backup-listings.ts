@@ -12,6 +12,7 @@ import { knownValue, unknownValue, valueOrDefault } from '../../../model/query-r
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import { storedBackupsQuery } from '../clients/stored-backups.ts';
+import { omitOwnBackupFailures } from './own-backup-failures.ts';
 
 /**
  * How far in the future a backup's timestamp may be. Backup names use the local time of the node that made them, which may be in another
@@ -26,11 +27,13 @@ const maxClockLeadMs = 86_400_000;
  * @param previous An earlier cluster state of the same run. Its listings are reused until a node logs a new backup.
  */
 export async function addStoredBackupsToClusterState(
-  cluster: ClusterState,
+  observed: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
   previous?: ClusterState,
 ): Promise<ClusterState> {
-  if (getMaxBackupAgeMs(runtime.config) === undefined) return cluster;
+  const maxAgeMs = getMaxBackupAgeMs(runtime.config);
+  if (maxAgeMs === undefined) return observed;
+  const cluster = await omitOwnBackupFailures(observed, maxAgeMs, runtime.ports.store);
   if (!cluster.storages.known) return { ...cluster, backupListings: [{ storage: '', backups: cluster.storages }] };
   const reusable = previous === undefined || hasNewBackupLogs(cluster, previous) ? [] : (previous.backupListings ?? []);
   const backupListings = reusable.filter(({ backups }) => backups.known);
