@@ -11,6 +11,7 @@ import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
 import { withRebootsOfNamedNodes, type Runtime } from '../../engine/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
+import { listBackupSpaceWarnings } from '../../stages/os-patching/backup/space-warnings.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-conditions.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
@@ -95,18 +96,24 @@ async function checkAndPlan(
   const holdFindings = await listClusterHoldFindings(runtime);
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
-    return flagStalePackageLists(runtime, { cluster: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) });
+    return flagStalePackageLists(runtime, await planWithWarnings(runtime, initialState, nodes, findings));
   const refreshFindings = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
   const clusterState = await discoverCluster(runtime);
-  return {
-    cluster: clusterState,
-    findings: [
-      ...holdFindings,
-      ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),
-      ...refreshFindings,
-    ],
-    plan: await buildFullPlan(runtime, clusterState, nodes),
-  };
+  return planWithWarnings(runtime, clusterState, nodes, [
+    ...holdFindings,
+    ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),
+    ...refreshFindings,
+  ]);
+}
+
+async function planWithWarnings(
+  runtime: Runtime,
+  cluster: ClusterState,
+  nodes: readonly string[],
+  findings: readonly Finding[],
+): Promise<PlanResult> {
+  const plan = await buildFullPlan(runtime, cluster, nodes);
+  return { cluster, findings: [...findings, ...(await listBackupSpaceWarnings(plan, cluster, runtime))], plan };
 }
 
 export async function listClusterHoldFindings({ ports: { shell, clock } }: Runtime): Promise<readonly Finding[]> {

@@ -82,6 +82,7 @@ export const turnResult = named(
     hasOutdatedCeph: [flag, 'True if Ceph daemons still ran old code when the turn ended.'],
     restartedCephDaemons: [optional(number), 'How many of them were restarted later.'],
     isCutShort: [flag, 'True if a failed step ended the turn early.'],
+    isSkippedForFault: [flag, 'True if the guest was left unchanged, because it could not get its backup.'],
     hasNewerUpdates: [flag, 'True if newer updates appeared during the run.'],
   }),
 );

@@ -79,7 +79,8 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
       const failed = hasTurnFailed(done) || isUnhealthyAtEnd(node, state);
       const { atMs: lastAtMs, patchedAtMs, runCounter: lastCounter } = machines[node] ?? {};
       // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
-      const isPatched = !hasTurnFailed(done) && !ranOnlyUpdateCommand(done) && !wasOnlyWorkLeftUndone(done, state);
+      const isPatched =
+        !hasTurnFailed(done) && done.isSkippedForFault !== true && !ranOnlyUpdateCommand(done) && !wasOnlyWorkLeftUndone(done, state);
       // The same turn is added again after the final health check.
       if (compareWithStored(state, atMs, lastAtMs, lastCounter) >= 0)
         machines[node] = {

@@ -38,7 +38,7 @@ export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachin
 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
 function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
-  return hasTurnFailed(turn) || listRemainingWorkNotes(turn.node, state).length > 0;
+  return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
 }
 
 /** A reason that is not known to be harmless counts as a fault. */

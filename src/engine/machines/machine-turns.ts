@@ -17,6 +17,7 @@ import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
+import { executeBackupStep } from './skipped-turns.ts';
 import {
   endSuccessfulTurn,
   executeMachineStep,
@@ -120,7 +121,11 @@ function pickNextMachine(
   context: RunContext,
 ): MachinePlan | undefined {
   const over = new Set(machinePlans.filter((machinePlan) => isDoneInPhase(machinePlan, phase, context)));
-  const concurrency = getMachinePatchConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
+  // A guest that was skipped has not tried the update.
+  const tried = [...over].filter(
+    ({ node }) => !context.state().nodesDone.some((turn) => turn.node === node && turn.isSkippedForFault === true),
+  );
+  const concurrency = getMachinePatchConcurrency({ over: tried.length, failed: listFailedMachines(machinePlans, context).length }, max);
   const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
   const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
   // A machine whose patching has already begun goes first, and is completed no matter how many other machines have failed.
@@ -239,7 +244,8 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
         const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
         // A node runs one vzdump at a time, and each backup must see the space that the previous one has left.
         const endBackup = due.backup === undefined ? undefined : await backups.acquire();
-        await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined).finally(endBackup);
+        if (endBackup === undefined) await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined);
+        else await executeBackupStep(due, stepContext).finally(endBackup);
         if (isMachineFinishedOrSkipped(step.node, context)) return;
       }
     }

@@ -33,7 +33,9 @@ export function listPatchedMachines(
   context: RunContext,
 ): readonly { readonly machinePlan: MachinePlan; readonly stage: MachinePatchStage }[] {
   const { plan, nodesDone } = context.state();
-  const succeeded = new Set(nodesDone.flatMap(({ node, failed }) => (failed === true ? [] : [node])));
+  const succeeded = new Set(
+    nodesDone.flatMap(({ node, failed, isSkippedForFault }) => (failed === true || isSkippedForFault === true ? [] : [node])),
+  );
   return (plan?.machines ?? []).flatMap((machinePlan) => {
     const stage = context.runtime.stages.later.find(({ name }) => name === machinePlan.stage);
     return stage !== undefined && succeeded.has(machinePlan.node) ? [{ machinePlan, stage }] : [];

@@ -155,7 +155,7 @@ export async function endDisruptionsOfEvacuatedGuests(outer: RunContext): Promis
 /** Returns whether the finished update of a node or machine succeeded or failed. `turn` is the display name of that node or machine. */
 export function getTurnOutcomeForHooks(turn: string, context: RunContext): DisruptionOutcome {
   const done = context.state().nodesDone.find(({ node }) => node === turn);
-  return done !== undefined && hasTurnFailed(done) ? 'failed' : 'success';
+  return done !== undefined && (hasTurnFailed(done) || done.isSkippedForFault === true) ? 'failed' : 'success';
 }
 
 /**

@@ -246,6 +246,8 @@ export type RunEvent =
       readonly failed?: true;
       /** True if a failed step has cut the turn short, so that the machine is not patched, whatever it has installed. */
       readonly isCutShort?: true;
+      /** True if the guest was left unchanged, because it could not get its backup. That is a fault, but no failure of its update. */
+      readonly isSkippedForFault?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
       /**

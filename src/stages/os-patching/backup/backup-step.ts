@@ -6,6 +6,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { backupUnitName } from '../../../clients/linux/unit-names.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { GuestSkippedError } from '../../../engine/machines/skipped-turns.ts';
+import { listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -28,8 +30,9 @@ import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 import { mib } from '../../../model/text/format.ts';
-import { measureAge } from '../../../model/time/age.ts';
+import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
 import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
@@ -38,6 +41,7 @@ import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
 import { getStepStartMs } from '../steps/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
+import { deleteUnusedBackups } from './unused-backups.ts';
 
 export const backUpGuestHandler = defineMachineStep(
   // One limit is for another backup on the node, and one for this backup.
@@ -76,6 +80,17 @@ async function readGuest(step: MachineStep, context: RunContext): Promise<GuestO
   return { guest, storages: unwrapQueryResultOrThrow(storages) };
 }
 
+function toSkip({ code, draft }: PauseError): GuestSkippedError {
+  return new GuestSkippedError(code, draft);
+}
+
+/** @throws GuestSkippedError if the storage is offline. */
+function listBackupsOrSkip(step: MachineStep, context: RunContext): Promise<readonly BackupVolume[]> {
+  return listGuestBackups(step, context).catch((error: unknown) => {
+    throw error instanceof PauseError && error.code === 'protect.failed' ? toSkip(error) : error;
+  });
+}
+
 function findRecent(guest: GuestFacts, existing: readonly BackupVolume[], context: RunContext): BackupVolume | undefined {
   const { config, ports } = context.runtime;
   return findRecentBackup(guest, existing, { nodes: context.getClusterState().nodes, takenAtMs: ports.clock.now() }, config);
@@ -85,11 +100,11 @@ function findRecent(guest: GuestFacts, existing: readonly BackupVolume[], contex
 async function prepareBackup(step: MachineStep, context: RunContext): Promise<boolean> {
   const { hostShell, guest: ref } = getShellOnNodeHostingGuest(step, context);
   if ((await readSystemdJobState(hostShell, backupUnitName(ref.vmid, context.state().run))).kind !== 'absent') return false;
-  const existing = await listGuestBackups(step, context);
+  const existing = await listBackupsOrSkip(step, context);
   const current = await readGuest(step, context);
   if (findRecent(current.guest, existing, context) !== undefined) return false;
-  const obstacle = findObstacle(step, current, existing, context);
-  if (obstacle !== undefined) throw createBackupFailure(step, 'was not started', obstacle);
+  const obstacle = findObstacle(step, current, existing, context) ?? findEndlessRepetition(step, context);
+  if (obstacle !== undefined) throw toSkip(createBackupFailure(step, 'was not started', obstacle));
   // The other task may have backed the guest up, moved it or filled the storage, so the attempt begins again.
   if (await waitForOtherTasks(step, context)) throw new StepNotStartedError('another task has delayed the backup');
   await confirmStepAllowed(step, context);
@@ -116,6 +131,20 @@ function findObstacle(
   );
 }
 
+/** A backup that outlasts its window can be too old by the next one, and so would each further backup. */
+function findEndlessRepetition({ node }: MachineStep, context: RunContext): SkipReason | undefined {
+  const state = context.state();
+  const [first] = listTurnSteps(node, state);
+  const firstState = first && state.steps.get(first.id);
+  if (context.runtime.config.windows.length === 0 || state.waitedForWindow !== true || firstState?.status !== 'done') return undefined;
+  const timeline = readTimeline(context);
+  if (state.pauses.filter(({ startedAtMs }) => isAtOrAfter(timeline, startedAtMs, firstState.startedAtMs)).length < 2) return undefined;
+  return {
+    why: 'the run has paused twice before its upgrade, and the guest again has no recent backup',
+    remedy: 'make the maintenance window longer than the backup takes, or let your backup job end before the window opens',
+  };
+}
+
 /** vzdump also succeeds without doing anything, so only a volume in the storage's list counts. */
 async function probeBackup(step: MachineStep, context: RunContext): Promise<StepProbeResult> {
   const { hostShell, guest: ref } = getShellOnNodeHostingGuest(step, context);
@@ -132,12 +161,13 @@ async function probeBackup(step: MachineStep, context: RunContext): Promise<Step
     const why = findBackupFailureCause(job.log) ?? job.cause;
     throw createBackupFailure(step, 'failed', { why, remedy: "check the guest's task log in Proxmox VE" });
   }
-  const existing = await listGuestBackups(step, context);
+  const existing = await listBackupsOrSkip(step, context);
   const made = job.kind === 'succeeded' ? findNewest(existing.filter((backup) => findRunInBackupNotes(backup) === run)) : undefined;
   // A backup may take longer than `backups.newest` allows it to be old, but the run may also have been down for days since it ended.
   const stepAgeMs = measureAge(readTimeline(context), getStepStartMs(step, context)).ms;
   const isFresh = stepAgeMs <= 2 * minutesToMs(context.runtime.config.deadlines.drain);
   const backup = findRecent((await readGuest(step, context)).guest, existing, context) ?? (isFresh ? made : undefined);
+  if (made !== undefined) await deleteUnusedBackups(step, made, existing, context);
   if (job.kind === 'succeeded') await removeSystemdJob(hostShell, unit, job.kind);
   if (backup !== undefined) return { yes: true, detail: backup.volume };
   const evidence = `storage ${getPlannedBackup(step).storage} lists no new backup of the guest`;

@@ -59,7 +59,7 @@ export async function readExistingBackups(
   return { backups: { storage, listed: await queryBackups(guest, storage, cluster, ports) } };
 }
 
-function queryBackups(
+export function queryBackups(
   { node, vmid }: GuestFacts,
   storage: string,
   { nodes, ownNode }: ClusterState,

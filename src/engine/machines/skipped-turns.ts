@@ -1,0 +1,47 @@
+/** Ends a turn whose guest cannot be backed up as a skip. That says nothing about the update, so it does not count as a failure. */
+import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { PauseError, toPauseReason } from '../../model/run/pause.ts';
+import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
+import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
+import type { RunContext } from '../run-context.ts';
+import { endTurnDisruptions } from '../safety/disruptions.ts';
+import { executeStep } from '../steps/execute-step.ts';
+import { toMachineFailure } from '../steps/failures.ts';
+import { handleMachineFailure } from './turn-outcome.ts';
+
+/** The guest has not been changed, and the run goes on without it. */
+export class GuestSkippedError extends PauseError {}
+
+/** @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. */
+export async function executeBackupStep(step: MachineStep, context: RunContext): Promise<void> {
+  try {
+    await executeStep(step, context);
+  } catch (error) {
+    if (error instanceof GuestSkippedError) await endSkippedTurn(step, error, context);
+    else await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
+  }
+}
+
+async function endSkippedTurn(step: MachineStep, { draft }: GuestSkippedError, context: RunContext): Promise<void> {
+  const { node } = step;
+  // A server has been taken out of service for a backup that freezes it.
+  const changes = context
+    .state()
+    .temporaryChanges.filter((change) =>
+      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(node),
+    );
+  await revertTemporaryChanges(changes, context);
+  await warnAboutFailedHooks(await endTurnDisruptions(node, 'failed', context), context);
+  const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
+  await context.record({
+    type: 'node.done',
+    node,
+    stage: getStepStageName(step),
+    packages: 0,
+    rebooted: false,
+    isCutShort: true,
+    isSkippedForFault: true,
+    left: [`${headline} (${evidence}); next: ${advice}`],
+  });
+}

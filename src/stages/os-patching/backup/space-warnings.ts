@@ -1,0 +1,68 @@
+/** Warns if a plan's backups each fit on their storage, but not together. */
+import type { Runtime } from '../../../engine/runtime.ts';
+import { findNewest, findRecentBackup, hasAmpleBackupSpace } from '../../../gates/guest-backup.ts';
+import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { Plan } from '../../../model/plan/plan.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { Finding } from '../../../model/run/finding.ts';
+import { formatBytes, mib } from '../../../model/text/format.ts';
+import { queryBackups } from './plan-backup.ts';
+
+interface BackupTarget {
+  readonly row: StorageFacts;
+  readonly guests: readonly GuestFacts[];
+}
+
+export async function listBackupSpaceWarnings(
+  plan: Plan,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+): Promise<readonly Finding[]> {
+  return (await Promise.all(listBackupTargets(plan, cluster).map((target) => checkTarget(target, cluster, runtime)))).flat();
+}
+
+/** A storage that is not shared has its own space on each node. */
+function listBackupTargets({ machines = [] }: Plan, { guests, storages }: ClusterState): readonly BackupTarget[] {
+  const targets = new Map<string, BackupTarget>();
+  for (const { backup, guest: planned } of machines.flatMap(({ steps }) => steps)) {
+    if (backup === undefined) continue;
+    const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === planned?.vmid);
+    const row = valueOrDefault(storages, []).find(({ node, storage }) => node === guest?.node && storage === backup.storage);
+    if (guest === undefined || row === undefined) continue;
+    const key = row.shared ? row.storage : `${row.node}/${row.storage}`;
+    targets.set(key, { row, guests: [...(targets.get(key)?.guests ?? []), guest] });
+  }
+  return [...targets.values()];
+}
+
+async function checkTarget(
+  { row, guests }: BackupTarget,
+  cluster: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<readonly Finding[]> {
+  const { node, storage, shared, plugin, capacity } = row;
+  // Proxmox Backup Server stores only what has changed, but lists the full size.
+  if (capacity === undefined || plugin === 'pbs' || guests.length < 2) return [];
+  const reserveBytes = config.limits.pool_free_mib * mib;
+  const share = { ...row, capacity: { ...capacity, freeBytes: (capacity.freeBytes - reserveBytes) / guests.length } };
+  // A listing takes a second, and may spin up a disk.
+  if (guests.every((guest) => guest.config.known && hasAmpleBackupSpace(share, guest.config.value, 0))) return [];
+  let neededBytes = reserveBytes;
+  for (const guest of guests) {
+    // An unreadable listing gives no known size. The guest's own turn reports it.
+    const existing = valueOrDefault(await queryBackups(guest, storage, cluster, ports), []);
+    if (findRecentBackup(guest, existing, cluster, config) === undefined) neededBytes += findNewest(existing)?.bytes ?? 0;
+  }
+  if (neededBytes <= capacity.freeBytes) return [];
+  return [
+    {
+      check: 'backups',
+      severity: 'warning',
+      subject: shared ? 'cluster' : node,
+      headline: `the planned backups may not all fit on storage ${storage}, so guests may be skipped`,
+      evidence: `it has ${formatBytes(capacity.freeBytes)} free, and they need ${formatBytes(neededBytes)}, judging by their last sizes`,
+      advice: `free space on storage ${storage}, or name another storage in the setting backup`,
+    },
+  ];
+}

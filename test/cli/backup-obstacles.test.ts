@@ -1,0 +1,93 @@
+/** Tests runs whose backups meet a full or offline storage, a short window or `backups.newest`, with the real CLI on a simulated node. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { GiB, type GuestSpec, type StorageSpec } from '../../sim/world/spec.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const hourMs = 3_600_000;
+const weekMs = 168 * hourMs;
+
+function makeProgram(guests: readonly Partial<GuestSpec>[], usb: Partial<StorageSpec> = {}, settings = ''): Promise<SimulatedProgram> {
+  const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup', ...usb } };
+  const entries = guests.map((guest, index): readonly [number, GuestSpec] => {
+    const inside = { pending: [{ name: 'tzdata', from: '1', to: '2' }] };
+    return [120 + index, { kind: 'lxc', name: `app${index}`, on: 'pve1', storage: 'zfs', backup: 'none', inside, ...guest }];
+  });
+  const world = { nodes: { pve1: { pending: [] } }, storages, guests: Object.fromEntries(entries) };
+  const config = `guests.patch: { type:ct: { snapshot: if-possible, backup: usb } }\n${settings}`;
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config });
+}
+
+const bindMount = { config: { mp0: '/srv/films,mp=/films' } };
+const large = { ...bindMount, archiveBytes: 6 * GiB, backup: { storage: 'usb', ageMs: 72 * hourMs } };
+const withFree = (freeGiB: number): Partial<StorageSpec> => ({ totalBytes: 100 * GiB, usedBytes: (100 - freeGiB) * GiB });
+
+async function readText(program: SimulatedProgram, ...argv: readonly string[]): Promise<string> {
+  return (await program.calls(argv)).out.replaceAll(/\s+/g, ' ');
+}
+
+function listCommands({ world }: SimulatedProgram, action: string): readonly string[] {
+  return world.log.commands.flatMap((command) => (command.action === action ? command.machine : []));
+}
+
+test('the plan warns if the backups fit only one by one', async () => {
+  const warning = /the planned backups may not all fit on storage usb/;
+  assert.match(await readText(await makeProgram([large, large], withFree(10)), 'plan'), warning);
+  assert.doesNotMatch(await readText(await makeProgram([large, large], withFree(15)), 'plan'), warning);
+  const backedUp = { ...large, backup: { storage: 'usb', ageMs: hourMs } };
+  assert.doesNotMatch(await readText(await makeProgram([large, backedUp], withFree(10)), 'plan'), warning);
+});
+
+test('a storage that fills up during the run skips its guests, and stops no other guest', async () => {
+  const schedule = 'schedules: { nightly: { schedule: daily 04:00 } }';
+  const program = await makeProgram([large, large, large, large, large, large, {}], withFree(10), schedule);
+  assert.equal(await program.runs(['run', '--service', '--schedule', 'nightly']), 0, program.log);
+  assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)', 'ct 126 (app6)']);
+  assert.match(await readText(program, 'status'), /ct 125 \(app5\) skipped: .*storage usb on pve1 has 4 GiB free/);
+  assert.match(await readText(program, 'status', '--json'), /"preventsSuccess": ?true/);
+});
+
+test('a storage that goes offline during the run skips its guests', async () => {
+  const program = await makeProgram([{}, large, large, large, large, {}]);
+  program.onRunEvent = (event) => {
+    if (event.type === 'node.done') program.world.node('pve1').missingStorages.add('usb');
+  };
+  assert.equal(await program.runs(), 0, program.log);
+  assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)', 'ct 125 (app5)']);
+  assert.match(await readText(program, 'status'), /ct 124 \(app4\) skipped: .*storage usb cannot be read/);
+});
+
+test('a backup that outlasts each window is given up, and its copies do not pile up', async () => {
+  const settings = "time_zone: UTC\nschedule: daily 04:00\nwindows: ['sun 04:00-05:00']";
+  const program = await makeProgram([{ ...bindMount, backupMs: 1.2 * hourMs }, {}], {}, settings);
+  program.startedByTimer = true;
+  const startMs = program.clock.now();
+  const passWeeks = async (...weeks: readonly number[]): Promise<void> => {
+    for (const week of weeks) {
+      await program.clock.pass(Math.max(0, startMs + week * weekMs - program.clock.now()));
+      await program.runs();
+      assert.equal(program.world.backups.listOn('usb', 'pve1').length, 1, program.log);
+    }
+  };
+  await passWeeks(0, 1, 2);
+  assert.equal(listCommands(program, 'backup').length, 2);
+  assert.deepEqual(listCommands(program, 'upgrade'), ['ct 121 (app1)']);
+  assert.match(await readText(program, 'status'), /ct 120 \(app0\) skipped.* make the maintenance window longer than the backup takes/);
+  await passWeeks(3);
+  assert.equal(listCommands(program, 'backup').length, 3);
+});
+
+const requiresBackup = 'backups: { newest: 2d }';
+
+test("only the user's own failed backup voids the recent one before it", async () => {
+  const guest = { ...bindMount, backup: { storage: 'local', ageMs: 8 * hourMs } };
+  const program = await makeProgram([guest], {}, requiresBackup);
+  program.world.guest(120).backupFaults.push('fails', 'fails');
+  await program.runs();
+  assert.deepEqual(listCommands(program, 'backup'), ['ct 120 (app0)']);
+  assert.doesNotMatch(await readText(program, 'check'), /the last one failed/);
+  await program.clock.pass(hourMs);
+  const argv = ['vzdump', '120', '--storage', 'local', '--mode', 'snapshot'] as const;
+  await program.clock.drive(program.world.execute(program.world.node('pve1'), argv), hourMs);
+  assert.match(await readText(program, 'check'), /the last one failed/);
+});
