@@ -103,7 +103,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   );
   perSchedule(
     'last_success_timestamp_seconds',
-    'When a run of the schedule last finished with no machine failed, unhealthy or skipped for a fault.',
+    'When a run of the schedule last finished with no machine failed, unhealthy or skipped for a fault, and no update command declined.',
     ({ lastSuccessAtMs }) => toSeconds(lastSuccessAtMs),
   );
   perSchedule(
