@@ -19,6 +19,11 @@ export function addNetworkToWorld(world: WorldSpec, cluster: ClusterState, missi
   const storages = Object.entries(world.storages ?? {}).map(([id, spec]) => [id, { ...spec, ...getStorageServer(id, cluster) }] as const);
   if (cluster.routes?.some(({ hop }) => hop.kind === 'hidden' && hop.gateway !== undefined) === true)
     missing('what lies behind a router that is not a guest; no guest is assumed to carry that traffic');
+  const nameServers = listNameServers(cluster);
+  const outsideNameServers = nameServers.flatMap(({ address, vmid }) => (vmid === undefined ? [address] : []));
+  // A guest that is a name server waits for another one.
+  if (outsideNameServers.length > 0 && outsideNameServers.length < nameServers.length)
+    missing('whether the name servers outside the cluster answer; they are assumed to');
   const lists = {
     routes: (cluster.routes ?? []).flatMap(buildRouteSpecs),
     hostNames: serverLocations.flatMap((location) =>
@@ -26,7 +31,7 @@ export function addNetworkToWorld(world: WorldSpec, cluster: ClusterState, missi
     ),
     otherHosts: [
       ...serverLocations.filter((location) => isAnsweringFromOutside(location, cluster)).flatMap(({ addresses }) => addresses),
-      ...listNameServers(cluster).flatMap(({ address, vmid }) => (vmid === undefined ? [address] : [])),
+      ...outsideNameServers,
     ],
   };
   return {

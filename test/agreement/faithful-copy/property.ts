@@ -133,6 +133,16 @@ const surpriseFields: readonly string[] = [
 /** A guest behind a physical router is just as invisible, so such a route keeps only that router. */
 function withoutSurprises({ routes = [], ...world }: WorldSpec): WorldSpec {
   const visible = routes.map(({ through, ...route }) => (route.hidden === true ? route : { through, ...route }));
-  const text = JSON.stringify({ ...world, routes: visible }, (key, value: unknown) => (surpriseFields.includes(key) ? undefined : value));
+  const otherHosts = [...(world.otherHosts ?? []), ...listOutsideNameServers(world)];
+  const text = JSON.stringify({ ...world, routes: visible, otherHosts }, (key, value: unknown) =>
+    surpriseFields.includes(key) ? undefined : value,
+  );
   return JSON.parse(text) as WorldSpec;
+}
+
+/** Whether these answer when a guest waits for them is not known beforehand either. */
+function listOutsideNameServers({ nodes, guests = {} }: WorldSpec): readonly string[] {
+  const owned = Object.values(guests).flatMap(({ inside, addresses = [] }) => [inside?.address, ...addresses]);
+  const named = Object.values(nodes).flatMap(({ files }) => files?.['/etc/resolv.conf']?.match(/(?<=nameserver )\S+/g) ?? []);
+  return [...new Set(named)].filter((address) => !owned.includes(address));
 }
