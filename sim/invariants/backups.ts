@@ -27,24 +27,35 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
     const isSuccessor = (backup: SimBackup): boolean =>
       backup.vmid === vmid && backup.storage === removed?.storage && backup.atMs > removed.atMs;
     if (!world.backups.listAt(index).some(isSuccessor)) return `${volid} was ${how} although the guest has no newer backup there`;
-    return isLastStateBeforeFailure(vmid, volid, index, history)
-      ? `${volid} was ${how} although the update after it had failed`
+    return removed !== undefined && hasFailedSince(removed, index, history)
+      ? `${volid} was ${how} although an update or restart after it had failed`
       : undefined;
   });
 }
 
-/** Returns whether a run has relied on this backup, changed the guest, and reported it as failed. */
-function isLastStateBeforeFailure(vmid: number, volid: string, index: number, { world, journal }: RunHistory): boolean {
+/** Returns whether a run has changed or restarted the guest after this backup was made, and has not reported it as patched. */
+function hasFailedSince({ vmid, atMs: madeAtMs }: SimBackup, index: number, { world, journal }: RunHistory): boolean {
   const guest = world.guests.findIncludingDeleted(vmid);
   const title = guest === undefined ? '' : formatGuestTitle(guest);
+  const changes = world.log.commands.filter(
+    (command) => command.machine === title && command.atMs >= madeAtMs && (changesSoftware(command) || restartsGuest(command)),
+  );
   return splitIntoRuns(journal.filter(({ at }) => at <= index)).some((run) => {
-    const relied = run.filter(({ event }) => event.type === 'step.done' && event.step.endsWith(`/${title}/vzdump`)).at(-1);
-    const failed = run.find(({ event }) => event.type === 'node.done' && event.node === title && event.failed === true);
-    if (relied?.event.type !== 'step.done' || relied.event.detail !== volid || failed === undefined) return false;
-    return world.log.commands.some(
-      (command) => changesSoftware(command) && command.machine === title && command.at >= relied.at && command.at <= failed.at,
+    const begun = run.find(({ event }) => event.type === 'steps.planned' && event.wave === `turn:${title}`);
+    const end = run.find(({ event }) => (event.type === 'node.done' && event.node === title) || event.type === 'run.abandoned');
+    if (begun === undefined || end === undefined || (end.event.type === 'node.done' && end.event.failed !== true)) return false;
+    const hasActed = run.some(
+      ({ event }) => event.type === 'step.started' && event.step.includes(`/${title}/`) && changingStep.test(event.step),
     );
+    return hasActed && changes.some(({ at }) => at >= begun.at && at <= end.at);
   });
+}
+
+/** A node's reboot also restarts the guest, but is not part of its turn. */
+const changingStep = /\/(?:(?:dnf-|apk-)?upgrade|update-app|restart)$/;
+
+function restartsGuest({ action }: TimedWorldCommand): boolean {
+  return action === 'restart' || action === 'reboot' || action === 'shutdown';
 }
 
 function changesSoftware({ action }: TimedWorldCommand): boolean {

@@ -197,7 +197,7 @@ export interface MachinePatchStage {
   /** Returns the probes that the final check of the run applies to a successfully patched device that has no such baseline. */
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */
-  afterFailure?(step: MachineStep, context: RunContext): readonly string[];
+  afterFailure?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
 }
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */

@@ -40,15 +40,12 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     : attempts.filter(({ made }) => made);
   const backups = groupByVmid(existing);
   const failures = groupByVmid(attempts.filter(({ made }) => !made));
-  const changes = groupByVmid<GuestCreationOrRemoval>(hosts.flatMap(({ vmidChanges }) => vmidChanges ?? []));
+  const getCreationMs = createGuestCreationLookup(state.nodes);
   const unreadable = isRequired ? findUnreadableStorage(state) : findUnreadableLog(state);
 
   return (guest) => {
     if (!mayGuestBeRunning(guest)) return { kind: 'ok' };
-    const createdAtMs = Math.max(
-      (guest.config.known ? guest.config.value.createdAtMs : undefined) ?? 0,
-      ...(changes.get(guest.vmid) ?? []).map(({ atMs }) => atMs),
-    );
+    const createdAtMs = getCreationMs(guest);
     const newestOwnMs = (entries: readonly (BackupAttempt | StoredBackup)[] = []) =>
       Math.max(...entries.filter(({ kind = guest.kind, atMs }) => kind === guest.kind && atMs >= createdAtMs).map(({ atMs }) => atMs));
     const backupAtMs = newestOwnMs(backups.get(guest.vmid));
@@ -62,6 +59,13 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
     return { kind: 'missing', why: Number.isFinite(ageMs) ? `${formatDuration(ageMs)} old` : 'none' };
   };
+}
+
+/** Creates a function that returns when a guest got its VMID, or 0 if that is unknown. Older backups are those of another guest. */
+export function createGuestCreationLookup(nodes: ClusterState['nodes']): (guest: GuestFacts) => number {
+  const changes = groupByVmid<GuestCreationOrRemoval>(nodes.flatMap(({ host }) => (host.answered ? (host.facts.vmidChanges ?? []) : [])));
+  return ({ vmid, config }) =>
+    Math.max((config.known ? config.value.createdAtMs : undefined) ?? 0, ...(changes.get(vmid) ?? []).map(({ atMs }) => atMs));
 }
 
 /** Says how these guests get the backup that they lack. */

@@ -1,4 +1,4 @@
-/** Decides about the backup that a guest gets instead of a snapshot: what it holds, whether it fits, and which earlier ones may go. */
+/** Decides about the backup that a guest gets instead of a snapshot: what it holds, whether it fits, and whether an earlier one is recent enough. */
 import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
@@ -103,28 +103,4 @@ export function findRecentBackup(
   // The checker passes every guest that it takes for stopped.
   const running: GuestFacts = { ...guest, status: knownValue({ kind: 'running' }) };
   return createBackupChecker({ nodes, takenAtMs, backupListings }, limit)(running).kind === 'ok' ? newest : undefined;
-}
-
-/** What a run's journal says about the backup of one guest. */
-export interface BackupUse {
-  readonly run: string;
-  /** The backup that the run relied on. It is missing if the run did not see the end of its backup. */
-  readonly volume?: string;
-  /** True if the run changed the guest, and the guest then failed or was not verified. */
-  readonly isStillNeeded: boolean;
-}
-
-export type EarlierBackupVerdict = { readonly kind: 'delete' } | { readonly kind: 'keep'; readonly why: string };
-
-/**
- * Decides about a backup whose notes say that this run made it. Notes can be copied, and another cluster may share the storage, so the
- * run's journal must confirm them.
- *
- * @param uses - The guest's backups in that run and all later ones, or `undefined` if one of their journals cannot be read.
- */
-export function judgeEarlierBackup(volume: string, madeBy: string, uses: readonly BackupUse[] | undefined): EarlierBackupVerdict {
-  if (uses?.some((use) => use.run === madeBy && (use.volume ?? volume) === volume) !== true)
-    return { kind: 'keep', why: `the journals on this node do not confirm that it is no longer needed` };
-  const failed = uses.find((use) => use.volume === volume && use.isStillNeeded);
-  return failed === undefined ? { kind: 'delete' } : { kind: 'keep', why: `the guest's update in run ${failed.run} did not succeed` };
 }

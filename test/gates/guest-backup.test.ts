@@ -6,9 +6,7 @@ import {
   findRecentBackup,
   findUnusableBackupStorage,
   hasAmpleBackupSpace,
-  judgeEarlierBackup,
   predictBackup,
-  type BackupUse,
 } from '../../src/gates/guest-backup.ts';
 import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../src/model/guests/backup.ts';
@@ -87,19 +85,6 @@ test('a backup is recent for a day, or as long as backups.newest says', () => {
   assert.equal(find([backup(3)], '2h'), undefined);
   assert.equal(find([backup(-1), backup(2, { kind: 'lxc' }), backup(3)]), 'usb:3h');
   assert.equal(find([backup(3)], 'any', guest(101, { configFacts: { createdAtMs: takenAtMs } })), undefined);
-});
-
-test('deletes an earlier backup only if its journal confirms it and no failed update relied on it', () => {
-  const judge = (uses: readonly BackupUse[] | undefined) => judgeEarlierBackup('usb:a', 'first', uses).kind;
-  const made = { run: 'first', volume: 'usb:a', isStillNeeded: false };
-  assert.equal(judge([made]), 'delete');
-  assert.equal(judge([{ run: 'first', isStillNeeded: false }]), 'delete');
-  assert.equal(judge([made, { run: 'second', volume: 'usb:b', isStillNeeded: true }]), 'delete');
-  assert.equal(judge(undefined), 'keep');
-  assert.equal(judge([{ ...made, run: 'second' }]), 'keep');
-  assert.equal(judge([{ ...made, volume: 'usb:b' }]), 'keep');
-  assert.equal(judge([{ ...made, isStillNeeded: true }]), 'keep');
-  assert.equal(judge([made, { ...made, run: 'second', isStillNeeded: true }]), 'keep');
 });
 
 test('the disruption gate is asked only about a backup that freezes the guest for a copy', () => {

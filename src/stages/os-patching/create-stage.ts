@@ -32,7 +32,7 @@ import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
-import { describeKeptGuestBackup } from './backup/backup-facts.ts';
+import { describeKeptGuestBackup } from './backup/restore-advice.ts';
 import { readExistingBackups } from './backup/plan-backup.ts';
 import { chooseProtection } from './protection.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
@@ -172,7 +172,7 @@ export function createOsPatchingStage(
     undo: async (step, failure, context) =>
       (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps),
     getHealthBaseline: getRecordedBaseline,
-    afterFailure: (step, context) => [...describeKeptGuestSnapshot(step, context), ...describeKeptGuestBackup(step, context)],
+    afterFailure: async (step, context) => [...describeKeptGuestSnapshot(step, context), ...(await describeKeptGuestBackup(step, context))],
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
     hasRestartedDuringTurn,

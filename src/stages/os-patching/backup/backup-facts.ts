@@ -1,16 +1,13 @@
 /** Reads what the storage and the run's journal say about a guest's backup, and words the messages about it. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
-import { hasMachineChanged, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
+import type { RunState } from '../../../engine/journal/run-state.ts';
+import { listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { waitUntil } from '../../../engine/steps/wait.ts';
-import { listGuestDiskStorages } from '../../../model/cluster/mounts.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep, PlannedBackup } from '../../../model/plan/step.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { formatShortList } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 
@@ -58,25 +55,4 @@ export function findJournaledBackup(machine: string, state: Pick<RunState, 'wave
   if (step === undefined) return undefined;
   const stepState = state.steps.get(step.id);
   return stepState?.status === 'done' && stepState.detail !== undefined ? { step, volume: stepState.detail } : { step };
-}
-
-/**
- * Says how to get a changed guest's old state back. The restore goes to a new VMID: one over the guest would first destroy all of its
- * volumes, including those that the backup lacks.
- */
-export function describeKeptGuestBackup({ node: machine }: MachineStep, context: RunContext): readonly string[] {
-  const state = context.state();
-  const { step, volume } = findJournaledBackup(machine, state) ?? {};
-  if (step?.guest === undefined || volume === undefined || !hasMachineChanged(machine, state)) return [];
-  const { kind, vmid } = step.guest;
-  const guest = valueOrDefault(context.getClusterState().guests, []).find((other) => other.vmid === vmid);
-  const [target = 'STORAGE'] = guest === undefined ? [] : listGuestDiskStorages(guest);
-  const restore = kind === 'lxc' ? `pct restore NEW_VMID ${volume}` : `qmrestore ${volume} NEW_VMID`;
-  const node = String(getStepRecoveryData(state, step.id)?.['node']);
-  const { leftOut } = getPlannedBackup(step);
-  const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
-  return [
-    `its backup was kept; to restore it as a new guest, run on ${node}: ${restore} --storage ${target}`,
-    `that copy has the same network address, so never run both at once${lacks}`,
-  ];
 }

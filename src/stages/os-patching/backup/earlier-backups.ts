@@ -1,27 +1,24 @@
 /** Deletes proxroll's own earlier backups of a guest, once the guest has a new one and is verified. A problem here is only a warning. */
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import type { RunState } from '../../../engine/journal/run-state.ts';
-import { listRuns, readRun } from '../../../engine/journal/stored-runs.ts';
 import { hasUpdateCommandFailed } from '../../../engine/machines/remaining-work.ts';
-import { hasMachineChanged } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
-import { judgeEarlierBackup, type BackupUse } from '../../../gates/guest-backup.ts';
-import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { createGuestCreationLookup } from '../../../gates/backups.ts';
+import { judgeEarlierBackup } from '../../../gates/guest-history.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { deleteBackupCommand, findRunInBackupNotes } from '../clients/vzdump.ts';
+import { describeVerifiedTurn, readTurnsSince, type RecordedTurn } from '../guest-turns.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { diffMachineHealthAgainstBaseline } from '../verification/baseline-diff.ts';
 import { findJournaledBackup, getPlannedBackup } from './backup-facts.ts';
-
-type BackupUsesByVmid = ReadonlyMap<number, BackupUse>;
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
     finishedBackupCleanUps?: Set<StepId>;
-    backupUsesByRun?: Map<string, Promise<BackupUsesByVmid | undefined>>;
   }
 }
 
@@ -56,12 +53,18 @@ async function deleteEarlierBackups(step: MachineStep, context: RunContext): Pro
   // The guest may have moved away from the local storage that holds its new backup.
   const latest = listed.value.find(({ volume }) => volume === journaled.volume);
   if (latest === undefined || findRunInBackupNotes(latest) !== run) return;
-  for (const backup of listed.value) {
+  const { guests, nodes } = context.getClusterState();
+  const facts = valueOrDefault(guests, []).find(({ vmid }) => vmid === guest.vmid);
+  if (facts === undefined)
+    return warn('its earlier backups were kept, because it is not in the list of guests', 'the next run tries again');
+  // Older backups are those of a destroyed guest with this VMID, and may be all that is left of it.
+  const createdAtMs = createGuestCreationLookup(nodes)(facts);
+  for (const backup of listed.value.filter(({ atMs }) => atMs >= createdAtMs)) {
     const { volume, isProtected, kind } = backup;
     const madeBy = findRunInBackupNotes(backup);
     if (backup === latest || madeBy === undefined || isProtected || kind !== guest.kind) continue;
     // A pause has made this run's own first backup too old.
-    const verdict = madeBy === run ? undefined : judgeEarlierBackup(volume, madeBy, await readUsesSince(madeBy, guest.vmid, context));
+    const verdict = madeBy === run ? undefined : judgeEarlierBackup(volume, madeBy, await readTurns(madeBy, step, context), hasLostNothing);
     const byHand = `delete it on ${node}: pvesm free ${volume}`;
     if (verdict?.kind === 'keep') {
       await warn(`its backup from run ${madeBy} was kept, because ${verdict.why}`, `when you no longer need it, ${byHand}`);
@@ -76,33 +79,12 @@ async function deleteEarlierBackups(step: MachineStep, context: RunContext): Pro
   }
 }
 
-/** Returns `undefined` if a journal is damaged. The list is empty if that of the first run is gone. */
-async function readUsesSince(first: string, vmid: number, context: RunContext): Promise<readonly BackupUse[] | undefined> {
-  const { store } = context.runtime.ports;
-  const cache = (context.perRun.backupUsesByRun ??= new Map());
-  const runs = (await listRuns(store)).filter((run) => run !== context.state().run);
-  const uses: BackupUse[] = [];
-  for (const run of runs.includes(first) ? runs.slice(runs.indexOf(first)) : []) {
-    if (!cache.has(run))
-      cache.set(
-        run,
-        readRun(store, run).then((stored) => (stored.readable ? listBackupUses(stored.state) : undefined)),
-      );
-    const ofRun: BackupUsesByVmid | undefined = await cache.get(run);
-    if (ofRun === undefined) return undefined;
-    const use = ofRun.get(vmid);
-    if (use !== undefined) uses.push(use);
-  }
-  return uses;
+async function readTurns(first: string, step: MachineStep, context: RunContext): Promise<readonly RecordedTurn[] | undefined> {
+  const earlier = await readTurnsSince(first, step, context);
+  return earlier && [...earlier, describeVerifiedTurn(step, context.state())];
 }
 
-function listBackupUses(state: RunState): BackupUsesByVmid {
-  const entries = (state.plan?.machines ?? []).flatMap(({ node: machine }) => {
-    const { step, volume } = findJournaledBackup(machine, state) ?? {};
-    if (step?.guest === undefined) return [];
-    const hasSucceeded = state.nodesDone.some(({ node, failed }) => node === machine && failed !== true);
-    const use = { run: state.run, ...omitUndefined({ volume }), isStillNeeded: hasMachineChanged(machine, state) && !hasSucceeded };
-    return [[step.guest.vmid, use] as const];
-  });
-  return new Map(entries);
+function hasLostNothing(earlier: RecordedTurn, later: RecordedTurn): boolean {
+  const { regressions, beyondRollback } = diffMachineHealthAgainstBaseline(earlier.baseline, later.baseline);
+  return regressions.length === 0 && beyondRollback.length === 0;
 }

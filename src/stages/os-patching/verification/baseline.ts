@@ -17,6 +17,7 @@ import { getRecordedLists, parseServedResources, type MachineHealthBaseline } fr
 import { findServedResourceRegressions } from '../../../engine/safety/served-resources.ts';
 import { judgeNameResolution } from '../../../engine/safety/system-health.ts';
 import { type MachineHealthBaselineDifference, diffMachineHealthAgainstBaseline } from './baseline-diff.ts';
+import { warnOfEarlierDamage } from './earlier-damage.ts';
 
 const noExtraChecks: StageSpecificHealthChecks = { read: () => Promise.resolve({}), missing: {} };
 
@@ -179,6 +180,7 @@ const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnD
           return { yes: false, evidence: 'all services are back; checking that they stay up' };
         if (damage === '') {
           await warnOfNotAutostarted(step, difference.notAutostarted, context);
+          await warnOfEarlierDamage(step, current, context);
           return { yes: true };
         }
         if (unchangedMs >= (isDown ? giveUpAfterMs.service : giveUpAfterMs.other)) return onDifference(step, difference, context);
