@@ -13,7 +13,7 @@ import type { SkipReason } from '../model/plan/plan.ts';
 import type { Host } from '../ports/shell.ts';
 import { getNotRunningSkipReason, selectGuestsToPatch } from '../stages/guests/select-guests.ts';
 import { selectMachinesToPatch } from '../stages/machines/select-machines.ts';
-import { skipGuestsWithoutBackup } from '../stages/os-patching/create-stage.ts';
+import { skipGuestsWithoutBackup } from '../stages/os-patching/backup/required-backup.ts';
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine.ts';
 import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';

@@ -91,3 +91,11 @@ test("only the user's own failed backup voids the recent one before it", async (
   await program.clock.drive(program.world.execute(program.world.node('pve1'), argv), hourMs);
   assert.match(await readText(program, 'check'), /the last one failed/);
 });
+
+test('backups.newest skips only the guests that the run does not back up', async () => {
+  const program = await makeProgram([bindMount, {}], {}, requiresBackup);
+  assert.match(await readText(program, 'plan'), /ct 121 \(app1\):? the guest has no backup from the last 2 d/);
+  await program.runs();
+  assert.deepEqual(listCommands(program, 'backup'), ['ct 120 (app0)']);
+  assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)']);
+});

@@ -1,9 +1,8 @@
 /** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
-import { excludeOtherMachinesAddresses, getGuestCleanUpMode, getMaxBackupAgeMs } from '../../config/machine-settings.ts';
+import { excludeOtherMachinesAddresses, getGuestCleanUpMode } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
-import { createBackupChecker, formatBackupAdvice } from '../../gates/backups.ts';
-import { pluralize, formatDuration } from '../../model/text/format.ts';
+import { pluralize } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
 import { listNodesRoutedToQdevice } from '../../gates/routers.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -34,6 +33,7 @@ import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { describeKeptGuestBackup } from './backup/restore-advice.ts';
 import { readExistingBackups } from './backup/plan-backup.ts';
+import { findUnmetBackupRequirement, skipGuestsWithoutBackup } from './backup/required-backup.ts';
 import { chooseProtection } from './protection.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { getRecordedBaseline } from './verification/recorded-baseline.ts';
@@ -180,31 +180,6 @@ export function createOsPatchingStage(
   };
 }
 
-/** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
-export function skipGuestsWithoutBackup(
-  { machines, skippedMachines }: MachinePatchSelection,
-  config: Config,
-  cluster: ClusterState,
-): MachinePatchSelection {
-  const maxAgeMs = getMaxBackupAgeMs(config);
-  if (maxAgeMs === undefined) return { machines, skippedMachines };
-  const judge = createBackupChecker(cluster, config);
-  const withoutBackup = machines.flatMap(({ title: subject, guest }): readonly SkippedMachine[] => {
-    if (guest === undefined) return [];
-    const verdict = judge(guest);
-    if (verdict.kind === 'ok') return [];
-    const why =
-      verdict.kind === 'unknown'
-        ? `cannot tell whether the guest has a recent backup: ${verdict.why}`
-        : `the guest has no backup from the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
-    return [{ subject, why, remedy: formatBackupAdvice(verdict.kind, [guest], cluster) }];
-  });
-  return {
-    machines: machines.filter(({ title }) => withoutBackup.every(({ subject }) => subject !== title)),
-    skippedMachines: [...skippedMachines, ...withoutBackup],
-  };
-}
-
 interface StageSpecifics {
   readonly wave: number | undefined;
   readonly steps?: StageSpecificPatchStepsByPhase;
@@ -285,10 +260,13 @@ async function planStage(
       canStopGuests: specifics.canStopGuests === true,
     };
     const obstacle = findDependencyObstacle(consumers, cluster, runtime.config);
-    if (obstacle !== undefined || !plan.steps.some(isUpgradeStep)) return obstacle ?? plan;
+    if (obstacle !== undefined) return obstacle;
+    if (!plan.steps.some(isUpgradeStep)) return findUnmetBackupRequirement(machine, runtime.config, cluster) ?? plan;
     // Only a guest that is going to be changed is worth the queries.
     const protection = await chooseProtection(machine, consumers.machine, cluster, runtime);
     if ('why' in protection) return protection;
+    const unmet = protection.backup === undefined ? findUnmetBackupRequirement(machine, runtime.config, cluster) : undefined;
+    if (unmet !== undefined) return unmet;
     return planMachinePatching(stage, machine, { ...input, ...protection }, steps, specifics.steps) ?? plan;
   };
   const machines: PlannedMachine[] = [];
