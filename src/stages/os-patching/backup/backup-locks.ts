@@ -17,6 +17,7 @@ import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.
 import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { hasLostRaceForNode } from '../clients/vzdump.ts';
 import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../rollback/snapshot-repair.ts';
+import { formatDeleteSnapshotCommand } from '../rollback/snapshot-steps.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../steps/define-step.ts';
 import { isGuestStopped, readGuestJob } from '../steps/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
@@ -89,10 +90,15 @@ export async function removeBackupLeftovers(
   const { name: node } = hostShell.host;
   const readLeftovers = async () => {
     const { lock, unfinished } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
-    if (lock === 'backup' && job.kind !== 'absent') return 'lock';
+    if (lock === 'backup') return job.kind === 'absent' ? 'lock-before-boot' : 'lock';
     if (unfinished.some(({ name }) => name === temporarySnapshot)) return 'unfinished-snapshot';
-    const mayHaveSnapshot = guest.kind === 'lxc' && lock === undefined && job.kind !== 'succeeded';
-    return mayHaveSnapshot && (await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(temporarySnapshot) ? 'snapshot' : undefined;
+    if (guest.kind !== 'lxc' || !(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(temporarySnapshot)) return undefined;
+    return lock === undefined ? 'snapshot' : 'snapshot-of-locked-guest';
+  };
+  const leaveSnapshot = async (): Promise<undefined> => {
+    const advice = `its next backup removes it, or on ${node}: ${formatDeleteSnapshotCommand(guest, temporarySnapshot)}`;
+    await context.record({ type: 'warned', subject: step.node, headline: 'its backup has left its temporary snapshot', advice });
+    return undefined;
   };
   if ((await readLeftovers()) === undefined) return undefined;
   const task = await findCompetingTask(node, guest.vmid, context);
@@ -110,13 +116,17 @@ export async function removeBackupLeftovers(
       await context.record({ type: 'warned', subject: step.node, headline, advice: '' });
       return isRepairing;
     }
+    case 'lock-before-boot':
+      return { yes: false, evidence: `${node} has rebooted, and has not yet removed the lock of the backup` };
     case 'unfinished-snapshot': {
       const leftovers = await readSnapshotLeftovers(tool, temporarySnapshot, 'create');
       return repairSnapshotLeftovers(step, tool, temporarySnapshot, leftovers, context);
     }
+    case 'snapshot-of-locked-guest':
+      return leaveSnapshot();
     case 'snapshot':
-      // The lock of the deletion could keep the guest from starting. Its next backup removes a snapshot that is left.
-      if (tool.job.kind === 'failed' || (await isGuestStopped(hostShell, guest))) return undefined;
+      // The lock of the deletion could keep the guest from starting.
+      if (tool.job.kind === 'failed' || (await isGuestStopped(hostShell, guest))) return leaveSnapshot();
       await startSystemdJob(hostShell, tool.unit, deleteSnapshotArgv(guest, temporarySnapshot));
       return isRepairing;
   }
