@@ -39,6 +39,7 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
         112: mark('plain'),
         [mark('named')]: true,
         [`tag:${mark('enrol')}`]: true,
+        [`tag:${mark('backedup')}`]: { backup: mark('storage') },
         [`tag:${mark('never')}`]: 'never',
       },
       canaries: { 113: mark('canary') },
@@ -46,7 +47,13 @@ export function buildMarkedConfig(mark: Mark, variant: ConfigVariant): Readonly<
     machines: {
       [mark('machine')]: { kind: 'linux', host: '192.0.2.5', ...patching('machine') },
       [mark('absent')]: { kind: 'omv', host: host('absenthost'), user: mark('absentuser') },
-      [mark('server')]: { kind: 'pbs', vmid: 114, name: mark('servername'), ssh: `${mark('serveruser')}@${host('serverhost')}` },
+      [mark('server')]: {
+        kind: 'pbs',
+        vmid: 114,
+        name: mark('servername'),
+        backup: mark('serverstorage'),
+        ssh: `${mark('serveruser')}@${host('serverhost')}`,
+      },
       [mark('unifi')]: { kind: 'unifi', host: host('unifihost'), site: mark('site'), key: secret('unifikey'), ssh: login('device') },
       [mark('wifi')]: { kind: 'unifi', host: host('wifihost'), login: login('wifi'), devices: { '02:00:5e:00:53:01': mark('switch') } },
     },

@@ -55,6 +55,8 @@ function examples(page: string): readonly string[] {
   const group = groups[page.replace(/.*\//, '')];
   const inline = [...text.matchAll(/`([^`\n]+)`/g)].flatMap(([, code = '']) => (new RegExp(`^(${keys}): `).test(code) ? [code] : []));
   return [...inline, ...blocks].flatMap((block) => {
+    // Only a guest's entry may have this value.
+    if (block === 'upgrade: command') return [`guests: { patch: { all: { ${block} } } }`];
     if (new RegExp(`^(${keys}):( |\n)`).test(block)) return [block];
     return group !== undefined && /^\w+:\n/.test(block) ? [`${group}:\n${block.replaceAll(/^/gm, '  ')}`] : [];
   });

@@ -66,6 +66,7 @@ const completedAtRunTime = [
   'proxroll 9config check',
   'on the machine: qm upgrade',
   'to plan it again: proxroll 9',
+  'fix the cause, then: proxroll 9',
   'then: proxroll run9',
 ];
 /** These name an option or a setting, not a command. */
