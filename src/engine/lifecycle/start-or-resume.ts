@@ -5,7 +5,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { StateStore } from '../../ports/store.ts';
 import type { RunOptions, RunExecutionResult } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
-import { readCancelRequest, clearControlRequest, readControlRequest } from './control-requests.ts';
+import { clearControlRequest, readCancelRequest, readControlRequest } from './control-requests.ts';
 import { saveLastStartAttempt } from './last-start.ts';
 import { releaseLeftoverClusterLock } from './cluster-lock.ts';
 import { removeStaleResumeMarker, findUnfinishedRun } from '../journal/stored-runs.ts';
@@ -84,6 +84,7 @@ async function startOrResumeLocked(
   heldUp: readonly string[] | undefined,
 ): Promise<RunExecutionResult> {
   const { store } = runtime.ports;
+  const hasEarlierRequest = (await readControlRequest(store)) !== 'nothing';
   const undrain = await readAndClearUndrainRequest(store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
   const hold = await readClusterHoldForScheduledRun(trigger, runtime);
@@ -118,8 +119,8 @@ async function startOrResumeLocked(
   const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(scheduled) : scheduled;
   const admitted = await withApprovedVersions(await withKernelPolicy(timed, trigger, unfinished), trigger, unfinished);
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');
-  // A request left over from an earlier run must not affect this run. Any later one is meant for it.
-  await clearControlRequest(store);
+  // A request left over from an earlier run must not affect this run. One that has arrived since this start began is meant for it.
+  if (hasEarlierRequest) await clearControlRequest(store);
   if (trigger.kind === 'timer') return beginPatchRun(admitted, options);
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);
