@@ -115,12 +115,15 @@ export async function inspectMachine(
   const poll = async (): Promise<PollResult<MachineInspection>> => {
     const beganMs = ports.clock.elapsed();
     try {
-      return {
-        value: await inspectReachableMachine(machine, host, rejections.value, {
-          ports,
-          config: { ...getEffectiveMachineConfig(machine, config), kernelPolicy: continueKernelPolicy(config, cluster) },
-        }),
-      };
+      const value = await inspectReachableMachine(machine, host, rejections.value, {
+        ports,
+        config: { ...getEffectiveMachineConfig(machine, config), kernelPolicy: continueKernelPolicy(config, cluster) },
+      });
+      // A machine that cannot even name its system may just have been unable to start a process.
+      const isUnidentified = value.kind === 'skipped' && value.system === undefined && value.reason.isExpected !== true;
+      if (!isFirstTry || !isUnidentified) return { value };
+      isFirstTry = false;
+      return { waitingFor: machine.title, onTimeout: () => value, afterMs: 0 };
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
       const skipped = skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
