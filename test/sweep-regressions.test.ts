@@ -1,0 +1,20 @@
+/** Faults that only the full sweep would meet again. They are found by time, because the numbers of calls change. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { sweepFaults } from './sweep-faults.ts';
+import { readSweepScenario, runWithFaultAt } from './sweep-scenarios.ts';
+
+async function assertSurvives(name: string, title: string, fromMs: number): Promise<void> {
+  const fault = sweepFaults.find((candidate) => candidate.title === title) ?? assert.fail(title);
+  const { wrong, count } = await runWithFaultAt({ ...readSweepScenario(name), fault, fromMs });
+  assert.ok(count > 0, 'the fault was not injected');
+  assert.deepEqual(wrong, [], `${title} at ${fromMs} ms`);
+}
+
+test('a cancellation in the first moment of a scheduled start prevents its run', () =>
+  assertSurvives('next-run-replaces-only-its-own-backup', 'cancelled', 7 * 24 * 3_600_000));
+
+test('one refused command does not keep a guest out of the plan', async () => {
+  for (let fromMs = 10_000; fromMs <= 13_000; fromMs += 250)
+    await assertSurvives('backup-freezes-a-container-on-its-own-node', 'refused', fromMs);
+});
