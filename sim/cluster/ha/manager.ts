@@ -95,9 +95,10 @@ export class SimHaManager {
     const haNode = this.node(node.name);
     haNode.shutDownCleanly = true;
     if (!this.used || haNode.lrmStoppedAtMs !== undefined) return;
-    if (haNode.requested) {
-      if (this.services.runningOn(node.name).length > 0)
-        await new Promise<void>((resolve) => this.#shutdownWaiters.push({ node: node.name, resolve }));
+    const hasServices = this.services.runningOn(node.name).length > 0;
+    // An LRM that has not yet seen the request freezes its services, because the master would never move them.
+    if (haNode.requested && (haNode.lrmMode === 'maintenance' || !hasServices)) {
+      if (hasServices) await new Promise<void>((resolve) => this.#shutdownWaiters.push({ node: node.name, resolve }));
       return;
     }
     haNode.lrmMode = 'reboot';
