@@ -91,6 +91,9 @@ export function formatBackupAdvice(
   return `make sure that no backup is running, then ${[...unlock, ...commands].join('; ')}`;
 }
 
+/** This is the default size of a container's root disk. A storage with less room is advised only if there is no other. */
+const nearlyFullBytes = 8 * 1024 ** 3;
+
 /**
  * The storage `local` comes last, because it is on the node's root file system, which a backup can fill. It is vzdump's default.
  *
@@ -102,7 +105,9 @@ export function chooseBackupStorage(
   repaired: BackupListing | undefined,
 ): string | undefined {
   const rows = storages.filter((row) => row.node === node && row.content.includes('backup'));
-  const usable = rows.filter(({ available }) => available);
+  const online = rows.filter(({ available }) => available);
+  const roomy = online.filter(({ capacity }) => capacity === undefined || capacity.freeBytes >= nearlyFullBytes);
+  const usable = roomy.length > 0 ? roomy : online;
   const awaited = rows.find(({ storage }) => storage === repaired?.storage && (repaired.node ?? node) === node);
   return (usable.find(({ shared }) => shared) ?? usable.find(({ storage }) => storage !== 'local') ?? awaited ?? usable[0])?.storage;
 }
