@@ -41,6 +41,7 @@ async function readPlan(program: SimulatedProgram, targets: readonly string[]): 
   const fields = listFields('plan', plan)
     .filter((line) => !line.startsWith('plan.targets.requested'))
     .map((line) => line.replaceAll(/, with guests\.patch\.\d+: \{ name: [^,]+, (snapshot|backup): \S+ \}/g, ''))
+    .map((line) => line.replace(/set (guests\.patch\.\d+): \{ name: [^,]+, /, 'add to $1: { '))
     .map((line) => line.replaceAll(/(config\.yaml):\d+/g, '$1'));
   return [`exit code ${exit}`, ...blockers, ...fields, `digest ${digest}`];
 }
