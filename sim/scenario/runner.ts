@@ -200,10 +200,19 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         // `proxroll resume` changes nothing while the service is active, so it cannot withdraw a cancellation that is under way.
         if (action.kind === 'resumes' && cancellation !== undefined && agent.alive) return;
         const store = agent.disk.open();
-        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(() => {
-          recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
-          start();
-        }, logRequestError);
+        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(
+          () => {
+            recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
+            start();
+          },
+          (error: unknown) => {
+            logRequestError(error);
+            // No failing process would make the operator free the disk, so this error does.
+            if (action.kind !== 'abandons' || agent.alive || agent.disk.freeBytes !== 0 || options.resumePolicy === undefined) return;
+            agent.disk.freeBytes = Number.POSITIVE_INFINITY;
+            person(action);
+          },
+        );
         return;
       }
       case 'undrains':
