@@ -246,7 +246,9 @@ function buildFailure(move: GuestMove, failure: FailedGuestOperation, log: strin
   const previous = listMovesOfGuest(situation.run, vmid).at(-2);
   const repeatsOpenRequest =
     how === 'shutdown' && previous?.mayStop === true && previous.from === from && isWithinGracePeriod(previous.startedAtMs, situation);
-  const mayStop = repeatsOpenRequest || (log !== undefined && mayStopLater(how, refusal, log));
+  // A deleted guest no longer shows whether the operation has stopped it.
+  const isUnobserved = failure.isDeleted === true && (isShutdownOperation(how) || how === 'restart-migration');
+  const mayStop = repeatsOpenRequest || isUnobserved || (log !== undefined && mayStopLater(how, refusal, log));
   return {
     type: 'guest.stays',
     vmid,
