@@ -169,6 +169,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   };
 
   const logRequestError = (error: unknown): void => printAgentLine(`not told: ${String(error)}`);
+  /** While no process runs, none can fail and so make the operator free a full disk. The refused request does that instead. */
+  const retryOnFullDisk =
+    (action: OperatorAction) =>
+    (error: unknown): void => {
+      logRequestError(error);
+      if (agent.alive || agent.disk.freeBytes !== 0 || options.resumePolicy === undefined) return;
+      agent.disk.freeBytes = Number.POSITIVE_INFINITY;
+      person(action);
+    };
 
   const start = (): void => {
     waiting = undefined;
@@ -200,24 +209,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         // `proxroll resume` changes nothing while the service is active, so it cannot withdraw a cancellation that is under way.
         if (action.kind === 'resumes' && cancellation !== undefined && agent.alive) return;
         const store = agent.disk.open();
-        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(
-          () => {
-            recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
-            start();
-          },
-          (error: unknown) => {
-            logRequestError(error);
-            // No failing process would make the operator free the disk, so this error does.
-            if (action.kind !== 'abandons' || agent.alive || agent.disk.freeBytes !== 0 || options.resumePolicy === undefined) return;
-            agent.disk.freeBytes = Number.POSITIVE_INFINITY;
-            person(action);
-          },
-        );
+        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(() => {
+          recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
+          start();
+        }, retryOnFullDisk(action));
         return;
       }
       case 'undrains':
         accept = action.ids;
-        void saveUndrainRequest(agent.disk.open(), action.node).then(start, logRequestError);
+        void saveUndrainRequest(agent.disk.open(), action.node).then(start, retryOnFullDisk(action));
         return;
       case 'rolls-back':
         rollback = { node: action.node, ...omitUndefined({ package: action.package }) };
