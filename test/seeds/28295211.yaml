@@ -290,9 +290,6 @@ config:
     - POOL_NO_REDUNDANCY
   timer: approved-plans
 do:
-  - when: pve/pve3/rejoin done
-    person: pins-previous-kernel
-    node: pve3
 chance:
   kinds:
     - guest appears
