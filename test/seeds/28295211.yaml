@@ -289,7 +289,6 @@ config:
   harmless_ceph_checks:
     - POOL_NO_REDUNDANCY
   timer: approved-plans
-do:
 chance:
   kinds:
     - guest appears
