@@ -143,7 +143,7 @@
 # Your Alertmanager, such as `http://192.0.2.9:9093`. A run then silences the alerts of each node, guest and
 # machine while it disrupts it. In the long form, `{server: ADDRESS, wait_for: [CephHealthError]}`, no node is
 # patched while one of those alerts fires; `silences` replaces the default matchers, and `token`, `login` and
-# `ca_file` work as they do for `prometheus`. See `docs/monitoring.md`.
+# `ca_file` work as they do for `prometheus`. See `docs/alertmanager.md`.
 # (a value in one of several formats)
 #alertmanager: none
 

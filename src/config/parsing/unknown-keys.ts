@@ -85,7 +85,7 @@ const manualPages: ReadonlyMap<string | undefined, string> = new Map([
   ['certificates', 'certificates'],
   ['hooks', 'hooks'],
   ['receivers', 'notifications'],
-  ['alertmanager', 'monitoring'],
+  ['alertmanager', 'alertmanager'],
 ]);
 
 function pointToManual([section]: readonly string[]): string {
