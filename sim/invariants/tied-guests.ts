@@ -13,11 +13,21 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
   if (guest === undefined) return false;
   const isHa = guest.ha !== undefined;
   if (usesOwnNode(guest, world) || (isHa && (world.spec.ha?.rules ?? []).length > 0)) return true;
-  const home = world.node(guest.home);
+  const home = world.node(findNodeAfterRecovery(vmid, atMs, history) ?? guest.home);
   const others = world.nodes.filter((node) => node !== home);
   const isUnsuitable = (node: SimNode): boolean =>
     !readNodeSettings(node.name, history, atMs).receivesGuests || lacksEquipment(guest, home, node, world);
   return others.every(isUnsuitable) || (isHa && others.some(isUnsuitable));
+}
+
+/** Returns the node on which the guest was started after it last lost power. The HA manager may have given it a new home. */
+function findNodeAfterRecovery(vmid: number, atMs: number, { facts }: RunHistory): string | undefined {
+  const events = facts.filter((fact) => fact.atMs <= atMs).map(({ event }) => event);
+  const lostAt = events
+    .map((event) => event.type === 'guest.stopped' && event.vmid === vmid && event.cause === 'power-loss')
+    .lastIndexOf(true);
+  if (lostAt === -1) return undefined;
+  return events.slice(lostAt).flatMap((event) => (event.type === 'guest.runs' && event.vmid === vmid ? [event.node] : []))[0];
 }
 
 function usesOwnNode(guest: SimGuest, world: RunHistory['world']): boolean {
