@@ -33,10 +33,11 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   [/^make (?:the storage|storage (\S+)) available again/, restoreStorage],
   [/^make sure that corosync-qdevice is connected|missing node or QDevice back/, restoreVotes],
   [
-    /^(?:start \S+ and wait|switch \S+ on|check the console)|bring the node back|reachable again/,
+    /^(?:start \S+ and wait|switch \S+ on|check the console)|bring the node back|is online and runs pvestatd|reachable again/,
     ({ nodes, context }) => switchOn(nodes, context),
   ],
   [/bring (?:the missing|all) nodes/, ({ context }) => switchOn(context.world.nodes, context)],
+  [/^bring \w*\d\b.* back online$/, ({ nodes, context }) => switchOn(nodes, context)],
   [/reboot it manually into (\S+)|^select (\S+) in the boot menu/, bootKernel],
   [/select the previous one at its console/, bootPreviousKernel],
   [/^reboot \S+ \(this stops its guests\)/, rebootByHand],

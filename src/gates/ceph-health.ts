@@ -13,7 +13,7 @@ import {
   stalledIoCodes,
   uncleanPgCodes,
 } from '../model/cluster/ceph-health-codes.ts';
-import type { CephFacts, PresentCephFacts } from '../model/cluster/ceph.ts';
+import { listCephDaemonsInService, type CephDaemonType, type CephFacts, type PresentCephFacts } from '../model/cluster/ceph.ts';
 import type { TaskFacts } from '../model/cluster/task.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { Finding } from '../model/run/finding.ts';
@@ -31,6 +31,7 @@ export interface CephJudgementRequest {
   readonly cephFsGuests: readonly string[];
   /** The nodes that run a kernel from a run, which other nodes do not run yet. */
   readonly nodesWithNewKernel: readonly string[];
+  readonly offlineNodes: readonly string[];
   /** The tasks that are running on any node of the cluster. */
   readonly tasks: readonly TaskFacts[];
   /**
@@ -69,12 +70,14 @@ export function judgeCeph(request: CephJudgementRequest): readonly CephFinding[]
     return { severity: isEndangered ? 'blocker' : 'warning', subject, ...problem };
   };
   const restarts = request.tasks.filter(isCephRestartTask).map(describeRestartTask);
-  const recovery = moment === 'last-check' && facts.isOnlyRebalancing === true ? undefined : findUncleanPlacementGroups(facts);
+  const startOsdHosts = adviseStartingHosts('osd', facts, request.offlineNodes);
+  const unclean = moment === 'last-check' && facts.isOnlyRebalancing === true ? undefined : findUncleanPlacementGroups(facts);
+  const recovery = unclean === undefined || unclean.passes === true ? unclean : { ...unclean, ...startOsdHosts };
   const clusterProblems = [
     ...restarts,
-    ...listDownOsds(facts, request.nodesWithNewKernel),
+    ...listDownOsds(facts, request.nodesWithNewKernel).map((problem) => ({ ...problem, ...startOsdHosts })),
     ...listMissingManager(facts),
-    ...listHealthCodeProblems(facts, request.acceptedCodes),
+    ...listHealthCodeProblems(facts, request),
     ...listFlagProblems(facts, request),
     ...listUnfinishedReleaseUpgrade(facts, nodes),
   ];
@@ -169,6 +172,12 @@ function describeRestartTask({ node, user, upid }: TaskFacts): CephProblem {
   };
 }
 
+/** Nothing can be repaired on a node that is off, and its disks are probably intact. So its start replaces any other advice. */
+function adviseStartingHosts(type: CephDaemonType, ceph: PresentCephFacts, offlineNodes: readonly string[]): { readonly advice?: string } {
+  const hosts = offlineNodes.filter((node) => listCephDaemonsInService(ceph, node).some((daemon) => daemon.type === type));
+  return hosts.length === 0 ? {} : { advice: `bring ${formatList(hosts)} back online` };
+}
+
 /** An OSD that is down and out does not count, because Ceph no longer keeps data on it. */
 function listDownOsds(
   { osdStates, osds, osdsUp, osdsByHost }: PresentCephFacts,
@@ -205,7 +214,7 @@ function listMissingManager({ managers }: PresentCephFacts): readonly CephProble
   ];
 }
 
-function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly string[]): readonly CephProblem[] {
+function listHealthCodeProblems(ceph: PresentCephFacts, { acceptedCodes, offlineNodes }: CephJudgementRequest): readonly CephProblem[] {
   const { health, checks } = ceph;
   // If Ceph reports HEALTH_ERR without the severity of each health code, all raised codes are treated as errors.
   const errors = ceph.errors ?? (health === 'HEALTH_ERR' ? checks : []);
@@ -222,6 +231,7 @@ function listHealthCodeProblems(ceph: PresentCephFacts, acceptedCodes: readonly 
     ...reportIfAny(warnings, {
       headline: 'Ceph has a health warning that may make a reboot unsafe',
       advice,
+      ...(warnings.includes('MON_DOWN') ? adviseStartingHosts('mon', ceph, offlineNodes) : {}),
       endangers: warnings.some((code) => stalledIoCodes.includes(code)) ? anyDisruption : anyDaemonStop,
     }),
     ...reportIfAny(

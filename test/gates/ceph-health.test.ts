@@ -40,6 +40,7 @@ const judge = (facts: Partial<PresentCephFacts>, request: Request = {}) =>
     ownNoout: [],
     cephFsGuests: [],
     nodesWithNewKernel: [],
+    offlineNodes: [],
     tasks: [],
     moment: 'before-node',
     ...request,
@@ -253,6 +254,8 @@ const messages: readonly (readonly [Partial<PresentCephFacts>, Request, what: st
     '1 OSD of Ceph is down',
     'start each OSD that is down, but mark none out, because the new kernel of pve2 may be the cause; then wait until Ceph is clean',
   ],
+  [{ osdStates: [osd(1, false, true)] }, { offlineNodes: ['pve2'] }, '1 OSD of Ceph is down', 'bring pve2 back online'],
+  [warning('MON_DOWN'), { offlineNodes: ['pve2'] }, 'Ceph has a health warning that may make a reboot unsafe', 'bring pve2 back online'],
   [recorded('no-manager'), {}, 'Ceph has no active manager', 'on a node with a manager: systemctl restart ceph-mgr.target'],
   [rebalancing, {}, 'Ceph is rebalancing or recovering', 'no action needed; to follow the progress: ceph -s'],
   [

@@ -26,6 +26,7 @@ export const checkCeph: PreflightCheck = (context) => {
     ownNoout: (scope.temporaryChanges ?? []).flatMap((change) => (change.kind === 'noout' ? listNooutTargets(change) : [])),
     cephFsGuests: listCephFsGuests(cluster),
     nodesWithNewKernel: listWatchedRecords(cluster, config).map(({ node }) => node.name),
+    offlineNodes: cluster.nodes.filter(({ online }) => !online).map(({ name }) => name),
     // An unreadable task list can be treated as empty here, because the separate check of running tasks blocks the run in that case.
     tasks: tasks.known ? tasks.value : [],
     moment: isLastCheck ? 'last-check' : scope.when,
