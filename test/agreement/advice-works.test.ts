@@ -43,9 +43,11 @@ test('naming the server of a storage of an unknown type ends that refusal', asyn
 });
 
 for (const [seed, obstacle] of [
+  [87000019, 'an HA cluster whose first node is switched off'],
   [87000027, 'two misplaced canaries, of which one would not return to its node'],
   [87000093, 'a target node that must be patched on its own first'],
   [87000148, 'corosync links that the UniFi controller does not list'],
+  [87000155, 'backups that outlast the maintenance window'],
   [87000223, 'a canary that serves a storage'],
   [87000239, 'a guest without a backup while the backup storage is unavailable'],
   [87000408, 'a locked VM without a guest agent'],

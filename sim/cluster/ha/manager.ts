@@ -51,7 +51,7 @@ export class SimHaManager {
     this.services = new SimHaServices(world, this.nodes);
     // The manager keeps its requests and node states after its last resource is removed.
     if (this.used) this.#woken = true;
-    if (this.used) this.master = world.spec.ha?.master ?? world.nodes[0]?.name;
+    if (this.used) this.master = world.spec.ha?.master ?? world.nodes.find(({ spec }) => spec.off !== true)?.name;
   }
 
   /** True if the manager is active, because it has a resource that is not ignored or has received a command. */

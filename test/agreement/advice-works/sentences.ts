@@ -39,6 +39,13 @@ const pattern = (source: string): RegExp => new RegExp(source);
 const split = (text = ''): readonly string[] => text.split(/, | and /);
 const doNothing = (site: ChangedSite): ChangedSite => site;
 
+/** A simulation begins inside a window, so only the commands that were typed since can have outlasted it. */
+function waitForWindow(site: ChangedSite, { evidence }: PrintedProblem): ChangedSite {
+  const read = (unit: string): number => Number(new RegExp(String.raw`(\d+) ${unit}\b`).exec(evidence)?.[1] ?? 0);
+  const waitsMs = (read('d') * 1440 + read('h') * 60 + read('min')) * 60_000;
+  return { ...site, commands: site.commands.map((command, index, all) => (index === all.length - 1 ? { ...command, waitsMs } : command)) };
+}
+
 /** Edits the lines of the configuration file that the text names as `KEY (FILE:LINE)`. */
 function editConfigLines(site: ChangedSite, text: string, edit: (line: string) => string): ChangedSite {
   const numbers = [...text.matchAll(/:(\d+)\)/g)].map(([, number]) => Number(number));
@@ -383,6 +390,8 @@ const clusterSentences: readonly Sentence[] = [
     (site, { vmids }) => editWorld(site, { routes: (site.world.routes ?? []).filter(({ through = 0 }) => !vmids.includes(through)) }),
   ],
   [pattern(String.raw`give ${names} one vote \(.*?\)`), (site, { words }) => editNodes(site, split(words[0]), () => ({ votes: 1 }))],
+  [/make sure that (\S+) is online and runs pvestatd/, (site, { words }) => startNodes(site, words)],
+  [/wait for the next window/, (site, { problem }) => waitForWindow(site, problem)],
   [/start (\S+) and wait until it is back/, (site, { words }) => startNodes(site, words)],
   [pattern(`bring ${names} back online`), (site, { words }) => startNodes(site, split(words[0]))],
   [

@@ -6,6 +6,8 @@ import { openCluster, type TestCluster } from '../clusters.ts';
 export interface TypedCommand {
   readonly host: string;
   readonly line: string;
+  /** The time that the administrator lets pass afterwards. */
+  readonly waitsMs?: number;
 }
 
 export interface ChangedSite extends TestCluster {
@@ -23,7 +25,7 @@ export async function openSite(site: ChangedSite): Promise<SimulatedProgram> {
   const slow = listGuests(site).flatMap(([vmid, { shutdownMs }]) => (shutdownMs === undefined ? [] : [vmid]));
   const program = await openCluster(editGuests(site, slow, () => ({ shutdownMs: 10_000 })));
   const { world, clock } = program;
-  for (const { host, line } of site.commands) {
+  for (const { host, line, waitsMs } of site.commands) {
     const [name = '', ...args] = line.split(' ');
     const { exitCode, stderr } =
       name === 'proxroll'
@@ -36,6 +38,7 @@ export async function openSite(site: ChangedSite): Promise<SimulatedProgram> {
     const serviceExit = name === 'proxroll' && args[0] === 'run' ? await program.ends() : undefined;
     if (serviceExit !== undefined && serviceExit !== 0)
       throw new TypedCommandError(`\`${line}\` ends with exit code ${serviceExit}: ${program.log.slice(-500)}`);
+    if (waitsMs !== undefined) await clock.drive(clock.sleep(waitsMs), waitsMs + 60_000);
   }
   // The nodes broadcast a change of state only every few seconds.
   if (site.commands.length > 0) await clock.drive(clock.sleep(30_000), 60_000);
