@@ -6,6 +6,7 @@ import { runQuery } from '../../clients/core/query.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { clusterHoldPath, formatHoldFile, nodeHoldPath } from '../../model/cluster/hold.ts';
 import { readClusterHold } from '../../engine/safety/cluster-hold.ts';
+import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -16,7 +17,7 @@ export function createHoldActions(
   localShell: HostShell,
   caller: string | undefined,
 ): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds'> {
-  const { shell, clock } = runtime.ports;
+  const { shell, clock, store } = runtime.ports;
   return {
     hold: async (node, request) => {
       const text = formatHoldFile({ ...request, ...omitUndefined({ by: caller }) });
@@ -31,8 +32,19 @@ export function createHoldActions(
     unhold: async (node) =>
       node === undefined ? removeHoldFile(localShell, clusterHoldPath) : removeHoldFile(await getNodeShell(node), nodeHoldPath),
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
-    holds: async () => readCurrentHolds(localShell, runtime),
+    holds: async () => {
+      const holds = await readCurrentHolds(localShell, runtime);
+      const rebooting = holds.every(({ known }) => known) ? [] : await listRebootingNodes();
+      return holds.filter(({ known, node }) => known || !rebooting.some((name) => name === node));
+    },
   };
+
+  /** A node that the run is rebooting cannot answer, and the run's status already says so. */
+  async function listRebootingNodes(): Promise<readonly string[]> {
+    return (await readLatestAndUnfinishedRuns(store))
+      .flatMap((run) => (run.readable && run.state.phase === 'running' ? [...run.state.steps.values()] : []))
+      .flatMap(({ step, status }) => (status === 'in-flight' && step.kind === 'reboot' ? [step.node] : []));
+  }
 
   async function getNodeShell(name: string): Promise<HostShell> {
     const members = await readClusterMembers(localShell);
