@@ -197,16 +197,18 @@ function isUpgradeRunning(state: RunState | undefined): boolean {
 }
 
 /** Collects the current metrics from the cluster and the journals. It is meant for processes that are not executing a run themselves. */
-export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boolean): Promise<ClusterMetrics> {
+export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: QueryResult<boolean>): Promise<ClusterMetrics> {
   const { store } = runtime.ports;
+  const isRunActive = serviceActivity.known && serviceActivity.value;
   const { history: before, lastRun } = await readHistoryWithRecentRuns(store);
   const clusterState = await discoverCluster(runtime);
   const withSchedules = addSchedulesToMetricsHistory(before, runtime.config, runtime.ports.clock.now());
   const history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(withSchedules, clusterState), runtime, clusterState);
-  // While a run is active, only the process that executes the run may write the metrics history and the inventory.
-  if (!isRunActive) await writeMetricsHistory(store, history);
+  // While a run may be active, only the process that executes the run may write the metrics history and the inventory.
+  const mayWrite = serviceActivity.known && !isRunActive;
+  if (mayWrite) await writeMetricsHistory(store, history);
   const { inventory: refreshed, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
-  const inventory = isRunActive ? refreshed : await saveRefreshedInventory(runtime.ports, refreshed);
+  const inventory = mayWrite ? await saveRefreshedInventory(runtime.ports, refreshed) : refreshed;
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
   const metrics = {

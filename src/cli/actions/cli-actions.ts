@@ -37,6 +37,7 @@ import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import type { CliActions } from '../interfaces.ts';
+import { readServiceActivity } from '../service-activity.ts';
 import { Exit } from '../exit-codes.ts';
 import { remindOfDrainedNode } from './drain-reminder.ts';
 import { checkReleaseUpgrade } from './check-release.ts';
@@ -162,13 +163,14 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const startsMs = await readNextTimerStart(localShell);
       return startsMs === undefined ? undefined : { startsMs };
     },
-    readSchedules: async () =>
-      hasNamedSchedules(runtime.config)
-        ? readScheduleStatuses(runtime, {
-            isTimerOn: (await readNextTimerStart(localShell)) !== undefined,
-            isServiceActive: await isServiceActive(),
-          })
-        : undefined,
+    readSchedules: async () => {
+      if (!hasNamedSchedules(runtime.config)) return undefined;
+      const service = await readServiceActivity(actions);
+      return readScheduleStatuses(runtime, {
+        isTimerOn: service.known && (await readNextTimerStart(localShell)) !== undefined,
+        isServiceActive: service.known && service.value,
+      });
+    },
     wasRunAnnounced: (schedule, startsMs) => wasUpcomingRunAnnounced(store, startsMs, schedule),
     announceRun: async (schedule, startsMs, upcoming) => {
       await markUpcomingRunAnnounced(store, startsMs, schedule);

@@ -1,11 +1,13 @@
 /** Implements the CLI actions that print, write and serve Prometheus metrics. */
 import { once } from 'node:events';
 import type { ClusterMetrics } from '../../model/metrics.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 import { formatPrometheusMetrics } from '../../metrics/prometheus-format.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { CliActions } from '../interfaces.ts';
 import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { describeUnknownServiceActivity, readServiceActivity } from '../service-activity.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 
 /** Metrics are cached for this long, so that frequent Prometheus scrapes do not put load on the nodes. */
@@ -14,18 +16,29 @@ const metricsCacheMs = 5 * 60_000;
 export function createMetricsActions(
   runtime: Runtime,
   isServiceActive: () => Promise<boolean>,
-  { getStopSignal, writeTextfile, serveMetrics }: Pick<CliActionDependencies, 'getStopSignal' | 'writeTextfile' | 'serveMetrics'>,
+  {
+    getStopSignal,
+    writeTextfile,
+    serveMetrics,
+    warn,
+  }: Pick<CliActionDependencies, 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
 ): Pick<CliActions, 'metrics' | 'writeMetrics' | 'listen'> {
   const { store, clock } = runtime.ports;
+  const collect = async (): Promise<ClusterMetrics> => {
+    const activity = await readServiceActivity({ isServiceActive });
+    if (!activity.known) warn(describeUnknownServiceActivity(activity.why));
+    return collectCurrentMetrics(runtime, activity);
+  };
   return {
-    metrics: async () => formatPrometheusMetrics(await collectCurrentMetrics(runtime, await isServiceActive())),
-    writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collectCurrentMetrics(runtime, await isServiceActive()))),
+    metrics: async () => formatPrometheusMetrics(await collect()),
+    writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collect())),
     listen: async (address, onReady) => {
       let cached: { readonly figures: ClusterMetrics; readonly atMs: number } | undefined;
       const renderMetrics = async () => {
         if (cached === undefined || clock.elapsed() - cached.atMs >= metricsCacheMs)
-          cached = { figures: await collectCurrentMetrics(runtime, await isServiceActive()), atMs: clock.elapsed() };
-        return formatPrometheusMetrics(await refreshRunMetrics(cached.figures, store, await isServiceActive()));
+          cached = { figures: await collect(), atMs: clock.elapsed() };
+        const isRunActive = valueOrDefault(await readServiceActivity({ isServiceActive }), false);
+        return formatPrometheusMetrics(await refreshRunMetrics(cached.figures, store, isRunActive));
       };
       const server = await serveMetrics(address, renderMetrics).catch((error: NodeJS.ErrnoException) => {
         throw new CommandRefusedError(`cannot listen on ${address}`, error.message, 'use an address of this machine and a free port');

@@ -101,8 +101,10 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     actions.readLastStart(),
   ]);
   return {
-    holds: holds.map((hold) => (hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node} to check whether it is on hold`)),
-    isClusterOnHold: holds.some(({ node }) => node === undefined),
+    holds: holds.map((hold) =>
+      hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
+    ),
+    isClusterOnHold: holds.some(({ known, node }) => known && node === undefined),
     requiresApproval: config.timer === 'approved-plans',
     others: [...others],
     ...omitUndefined({

@@ -6,6 +6,7 @@ import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
+import { readServiceActivity, reportServiceActivity } from '../service-activity.ts';
 import { formatFullRunLog } from '../../logging/run-log.ts';
 import { getStoredEventType } from '../../model/stored-names.ts';
 import { markIfInterrupted } from '../../engine/journal/outcome.ts';
@@ -45,7 +46,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the result as JSON')
     .action(async (run: string, other: string, _options: { json?: true }, command: Command) => {
       const actions = await session.connectForRecords();
-      const isServiceActive = await actions.isServiceActive();
+      const isServiceActive = reportServiceActivity(session, await readServiceActivity(actions));
       const read = async (name: string) => markIfInterrupted((await actions.readRun(name)).state, isServiceActive);
       const diff = compareRuns(await read(run), await read(other));
       if (hasJsonOption(command)) session.printJson(runComparisonOutput, diff);
@@ -96,7 +97,7 @@ function assertNoPeriod({ since, until }: HistoryOptions): void {
 async function listRuns(session: CliSession, { since = -Infinity, until = Infinity, json }: HistoryOptions): Promise<void> {
   if (since > until) throw new CommandRefusedError('--since is later than --until', '', 'swap the two dates');
   const actions = await session.connectForRecords();
-  const isServiceActive = await actions.isServiceActive();
+  const isServiceActive = reportServiceActivity(session, await readServiceActivity(actions));
   const select = (run: PastRun): readonly PastRun[] => {
     if (run.kind !== 'read') return [run];
     const { beganAtMs } = run.state;

@@ -77,7 +77,7 @@ function assertValidArguments(name: string | undefined, version: string | undefi
 }
 
 async function list(session: CliSession, { machine, json }: RejectOptions): Promise<void> {
-  const all = await (await session.connect()).listRejections();
+  const all = await (await session.connectForRecords()).listRejections();
   const rejections = all.filter((rejection) => machine === undefined || (rejection.machine ?? machine) === machine);
   if (json) session.printJson(rejectionListOutput, { rejections });
   else if (rejections.length === 0) session.print('No version is rejected.');

@@ -6,6 +6,7 @@ import { buildRunReport, type RunReport } from '../../report/run-report/run-repo
 import { writeFileNamedOnCommandLine } from '../file-arguments.ts';
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
+import { readServiceActivity, reportServiceActivity } from '../service-activity.ts';
 import { renderJson, type JsonType } from '../json/json-type.ts';
 import { reportOutput } from '../json/report.ts';
 import { noRunOutput } from '../json/status.ts';
@@ -40,7 +41,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
         return;
       }
       const { state, entries } = await actions.readRun(name);
-      const isExecuting = state.phase === 'running' && (await actions.isServiceActive());
+      const isExecuting = state.phase === 'running' && reportServiceActivity(session, await readServiceActivity(actions));
       const report = buildRunReport(entries, await actions.readEarlierRuns(state.run), isExecuting);
       await (json ? emitJson(reportOutput, report) : emit(render(report)));
 

@@ -12,6 +12,7 @@ import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { getFinishedRunExitCode } from '../run-outcome.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
+import { readServiceActivity, reportServiceActivity } from '../service-activity.ts';
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { reportLostDrain } from '../lost-drain.ts';
@@ -27,7 +28,8 @@ export function addStatusCommand(program: Command, session: CliSession): void {
     .action(async ({ follow: shouldFollow, json }: { follow?: true; json?: true }) => {
       const { out, clock } = session.environment;
       const actions = await session.connectForRecords();
-      const isServiceActive = await (shouldFollow ? waitForServiceAfterReboot(session, actions) : actions.isServiceActive());
+      const service = await (shouldFollow ? waitForServiceAfterReboot(session, actions) : readServiceActivity(actions));
+      const isServiceActive = reportServiceActivity(session, service);
       if (shouldFollow && isServiceActive) {
         session.exit = await showRunProgressUntilEnd(session, actions, json ? session.environment.err : out, json === true);
         return;
@@ -50,7 +52,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         ...holds.map((hold) => formatHoldBlock(hold, session.textOptions())),
         // The inventory summary is omitted during a run, because it is out of date and the run's progress is more informative.
         ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions())]),
-        ...(schedules ?? []).map((schedule) => formatScheduleStatus(schedule, clock.now(), session.textOptions())),
+        ...(schedules ?? []).map((schedule) => formatScheduleStatus(schedule, clock.now(), session.textOptions(), service.known)),
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : markIfInterrupted({ ...newest, cancelling: undefined }, false);
@@ -65,7 +67,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       if (json)
         session.printJson(runStatusOutput, {
           ...buildRunStatusJson(state, clock.now(), earlier),
-          serviceActive: isServiceActive,
+          ...(service.known ? { serviceActive: service.value } : {}),
           holds,
           updates,
           ...optionalFields,
@@ -76,7 +78,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         // The status of a drained node already says that scheduled runs are suspended.
         if (findDrainedNode(state) === undefined && lostDrain === undefined) printNextScheduledRun(session, nextRun);
       }
-      if (isInterrupted) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
+      if (isInterrupted && service.known) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
       session.exit = state.phase === 'paused' || isInterrupted || lostDrain !== undefined ? Exit.paused : getFinishedRunExitCode(state);
     });
 }

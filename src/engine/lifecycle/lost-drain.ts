@@ -16,9 +16,10 @@ export async function readLostDrain({ ports: { shell, store } }: Runtime): Promi
   const lock = await tryQuery(localShell, clusterLockHolderQuery);
   if (!lock.known) return lock;
   const holder = findForeignDrainLock(lock.value, undefined);
-  if (holder === undefined) return knownValue('none');
+  // The lock's file is also missing while `/etc/pve` is not mounted, which only the member list shows.
   const members = await tryQuery(localShell, clusterMembersQuery);
   if (!members.known) return members;
+  if (holder === undefined) return knownValue('none');
   const { manualNode: node, node: host, run, sinceMs } = holder;
   if (host !== members.value.ownNode) return knownValue('none');
   const drain = { node, host, run, sinceMs };

@@ -77,7 +77,8 @@ export interface ClusterHold {
 export type HoldStatus =
   | ClusterHold
   | { readonly node: string; readonly known: true; readonly path: string; readonly text: string }
-  | { readonly node: string; readonly known: false; readonly why: string };
+  /** The node is missing if the list of nodes could not be read. */
+  | { readonly node?: string; readonly known: false; readonly why: string };
 
 export function formatReleaseHoldHint(node: string | undefined, path: string): string {
   if (node === undefined) return 'to allow scheduled runs again: proxroll unhold --cluster';
@@ -90,7 +91,7 @@ export function formatHoldStatus(hold: HoldStatus): string {
 }
 
 export function describeHold(hold: HoldStatus): string {
-  if (!hold.known) return `cannot check whether ${hold.node} is on hold: ${toSingleLine(hold.why)}`;
+  if (!hold.known) return `cannot check whether ${hold.node ?? 'any node'} is on hold: ${toSingleLine(hold.why)}`;
   const summary = toSingleLine(formatHoldSummary(hold.text));
   const subject = hold.node ?? 'scheduled runs are suspended: the cluster';
   return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`})`;

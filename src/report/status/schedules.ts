@@ -84,10 +84,11 @@ function summarizeUnpatched(kind: 'not patched' | 'left out', [first, ...more]: 
   return [{ kind, text: `${first.subject}: ${first.why}${others}`, advice: kind === 'not patched' ? (first.remedy ?? '') : '' }];
 }
 
-export function formatScheduleStatus(status: ScheduleStatus, nowMs: number, { width }: TextOutputOptions): string {
+export function formatScheduleStatus(status: ScheduleStatus, nowMs: number, { width }: TextOutputOptions, isTimerKnown = true): string {
   const { name, queuedSinceMs, nextRunAtMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
   const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
   const advice = (text: string) => (text === '' ? [] : wrapAdvice('    next: ', text, width));
+  const withoutNextRun = isTimerKnown ? 'not scheduled' : 'unknown';
   const approvalLines =
     approval === undefined
       ? [...line('approval', 'none yet'), ...advice(`review and approve its plan: proxroll approve${formatScheduleOption(name)}`)]
@@ -98,7 +99,7 @@ export function formatScheduleStatus(status: ScheduleStatus, nowMs: number, { wi
   return [
     ...wrapText(`Schedule ${name} (${describeScheduleSettings(status)})`, width),
     ...(queuedSinceMs === undefined ? [] : line('queued', describeQueuedStart(queuedSinceMs))),
-    ...line('next run', nextRunAtMs === undefined ? 'not scheduled' : formatWeekdayDateTime(nextRunAtMs)),
+    ...line('next run', nextRunAtMs === undefined ? withoutNextRun : formatWeekdayDateTime(nextRunAtMs)),
     ...line('last run', lastRun === undefined ? 'none yet' : `${formatDateTime(lastRun.atMs)}, ${describeLastResult(lastRun)}`),
     ...(lastRun === undefined || lastRun.outcome === 'finished'
       ? []

@@ -4,6 +4,7 @@ import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { findActiveHold, type HoldStatus } from '../../../model/cluster/hold.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Host } from '../../../ports/shell.ts';
 import { readClusterHold } from '../../../engine/safety/cluster-hold.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
@@ -13,24 +14,22 @@ import { startTimer } from '../../../engine/steps/background.ts';
 /** The timeout is short because `proxroll status` must not hang. */
 const holdTimeoutMs = 5000;
 
-/**
- * Returns the cluster-wide hold, if any, and the nodes that are on hold or did not respond. No nodes are listed if the cluster members
- * cannot be read.
- */
+/** Returns the cluster-wide hold, if any, and the nodes that are on hold or did not respond. */
 export async function readCurrentHolds(local: HostShell, runtime: Pick<Runtime, 'ports' | 'config'>): Promise<readonly HoldStatus[]> {
   const hosts = await readOnlineMembers(local);
-  const holds = await Promise.all([readClusterHold(local, runtime.ports.clock), ...hosts.map((host) => readNodeHold(host, runtime))]);
+  const nodeHolds = hosts.known ? hosts.value.map((host) => readNodeHold(host, runtime)) : [Promise.resolve(hosts)];
+  const holds = await Promise.all([readClusterHold(local, runtime.ports.clock), ...nodeHolds]);
   return holds.flatMap((hold) => hold ?? []);
 }
 
-async function readOnlineMembers(local: HostShell): Promise<readonly Host[]> {
+async function readOnlineMembers(local: HostShell): Promise<QueryResult<readonly Host[]>> {
   try {
     const members = await readClusterMembers(local);
-    if (members.kind === 'lone') return [{ name: members.ownNode, own: true }];
-    return members.nodes.filter(({ online }) => online).map((node) => buildNodeConnectionTarget(node, members.ownNode));
+    if (members.kind === 'lone') return knownValue([{ name: members.ownNode, own: true }]);
+    return knownValue(members.nodes.filter(({ online }) => online).map((node) => buildNodeConnectionTarget(node, members.ownNode)));
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    return [];
+    return unknownValue(error.message);
   }
 }
 
