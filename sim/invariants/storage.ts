@@ -77,6 +77,14 @@ export function needsUndeclared(guest: SimGuest, node: string, machine: string |
   return guest.vmid !== vmid && (isRouter || shares.some((server) => world.guests.find(vmid)?.addresses.includes(server) === true));
 }
 
+/** A restart journals only its temporary change. The run journals that again, with `askedAtMs`, when it stops waiting. */
+function isShutdownRequest(event: RunHistory['journal'][number]['event'], vmid: number): boolean {
+  if (event.type === 'guest.leaving') return event.vmid === vmid;
+  return (
+    event.type === 'change.made' && event.change.kind === 'guest-stopped' && event.change.vmid === vmid && !('askedAtMs' in event.change)
+  );
+}
+
 export function checkStorageStaysAvailable(history: RunHistory): string | undefined {
   const { facts, journal, world } = history;
   const runningSinceMs = new Map(
@@ -94,7 +102,7 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
   // A node that boots while the server is already shutting down starts its guests by itself.
   const bootedAtMs = new Map<string, number>();
   const findShutdownRequest = (server: number, atMs: number) =>
-    journal.filter((entry) => entry.atMs <= atMs && entry.event.type === 'guest.leaving' && entry.event.vmid === server).at(-1);
+    journal.filter((entry) => entry.atMs <= atMs && isShutdownRequest(entry.event, server)).at(-1);
   const hasBootedSinceShutdownRequest = (node: string, server: number, atMs: number) => {
     const request = findShutdownRequest(server, atMs);
     return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;

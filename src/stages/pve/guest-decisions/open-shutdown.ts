@@ -32,7 +32,7 @@ export function assessShutdown(guest: GuestFacts, request: StoppingGuestState, s
   const age = measureAge(situation.timeline, requestedAtMs);
   const hasRestarted = hasStartedSince(guest, requestedAtMs, situation);
   // A guess is not good enough for a server, because its consumers would lose their disks.
-  if (wasDelivered && listStoppedConsumers(guest, situation).length > 0)
+  if (wasDelivered && hasConsumers(guest, situation))
     return hasRestarted && (age.isCertain || hasStartTaskSince(guest, requestedAtMs, situation)) ? 'over' : 'open';
   if (hasRestarted) return 'over';
   return age.ms < usualMaxShutdownMs ? 'open' : 'expired';
@@ -79,6 +79,13 @@ export function findStorageServer(vmid: number, { cachedCluster }: Pick<Situatio
 
 export function usesStorageOfGuest(consumer: GuestFacts, server: GuestFacts, cluster: ClusterState): boolean {
   return needsMachineForStorage(consumer, guestToMachineIdentity(server), cluster);
+}
+
+/** A running consumer counts too, because its node or an administrator may have started it since the run shut it down. */
+function hasConsumers(server: GuestFacts, situation: Situation): boolean {
+  if (listStoppedConsumers(server, situation).length > 0) return true;
+  const { guests, cluster } = situation.observed.cluster();
+  return guests.some((guest) => mayGuestBeRunning(guest) && usesStorageOfGuest(guest, server, cluster));
 }
 
 function listStoppedConsumers(server: GuestFacts, { run, cachedCluster }: Pick<Situation, 'run' | 'cachedCluster'>): readonly GuestFacts[] {

@@ -1,7 +1,7 @@
 /** Compares the state of each moved or stopped guest with what is observed, and decides what the guest still needs. */
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
-import { isVmidReused, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, isVmidReused, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { describeStayOnNewerRelease } from '../../../model/guests/release-obstacles.ts';
 import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -155,7 +155,20 @@ function reviewStoppedGuest(
   // An administrator or its new node has started a guest that was migrated while it was stopped. It moves back like any running guest.
   if (wasMovedOffline && guest.node !== change.home && situation.config.return_guests)
     return [recordChange({ kind: 'guest-moved', ...identifyGuest(guest, change.home), to: guest.node })];
-  return [...warnOfExpiredShutdown(guest, change, state, situation), closeChange(change, { detail: 'it is running' })];
+  return [
+    ...warnOfExpiredShutdown(guest, change, state, situation),
+    ...warnOfStoppingServer(guest, situation),
+    closeChange(change, { detail: 'it is running' }),
+  ];
+}
+
+/** The run does not shut a consumer down again that its node or an administrator has started too early. */
+function warnOfStoppingServer(consumer: GuestFacts, situation: Situation): readonly GuestAction[] {
+  const server = findStoppingServer(consumer, situation);
+  if (server === undefined) return [];
+  const title = formatGuestTitle(server);
+  const advice = `shut this guest down until ${title} has stopped and is running again, unless you know that ${title} has ignored the request`;
+  return [warn(formatGuestTitle(consumer), `is running, but its disks are on ${title}, which may still shut down`, advice)];
 }
 
 /** A shutdown can expire before the run has ever reported it as open, for example while a step waits for a restart. */

@@ -208,6 +208,11 @@ function buildRevertStepId(node: string, kind: StepKind | 'start-guests'): strin
 export function planRevertSteps(temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
   const awaitingServer = temporaryChanges.filter((change) => isStoppedForOfflineServer(change, temporaryChanges));
+  // A server that may still shut down can do so during the minutes in which the run tries to bring it back online.
+  const offline = temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.node] : []));
+  const stoppingServers = temporaryChanges.filter(
+    (change) => 'vmid' in change && isReportedAsStopping(change) && offline.includes(change.title),
+  );
   const nodes = (kind: TemporaryChange['kind'], among = temporaryChanges.filter((change) => !awaitingServer.includes(change))) => [
     ...new Set(among.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
@@ -240,7 +245,7 @@ export function planRevertSteps(temporaryChanges: readonly TemporaryChange[]): r
     ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', node, why })),
     ...temporaryChanges.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
     // A node may have a return step already, for example to start the server itself.
-    ...nodes('guest-stopped', awaitingServer).map((node): Step => {
+    ...nodes('guest-stopped', [...stoppingServers, ...awaitingServer]).map((node): Step => {
       return { id: buildRevertStepId(node, homes.includes(node) ? 'start-guests' : 'return'), kind: 'return', node, why };
     }),
     ...nodes('proxlb').map((node): Step => ({ id: buildRevertStepId(node, 'balancer-on'), kind: 'balancer-on', node, why })),

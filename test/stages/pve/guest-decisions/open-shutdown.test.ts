@@ -107,6 +107,12 @@ testRows<World & { readonly ago?: number; readonly wasDelivered?: boolean }>(
       { guests: [server, consumer], journal: shutDown(102), ago: 30, wasDelivered: false },
       'expired',
     ],
+    ["a server's shutdown never expires while a consumer is running", { guests: [server, on('pve2', 102)], ago: 600 }, 'open'],
+    [
+      "a server's shutdown expires if the running guest has other storage",
+      { guests: [server, on('pve2', 102, local)], ago: 30 },
+      'expired',
+    ],
     ["a server's shutdown expires if the run has stopped no consumer", { guests: [server, consumer], ago: 30 }, 'expired'],
     [
       "a server's shutdown expires if the stopped guest has other storage",
