@@ -45,7 +45,7 @@ function wasResumedByTimer({ journal, processes }: RunHistory, atMs: number): bo
 }
 
 /** Returns whether an operator has passed `--accept` for a difference from the plan whose description contains all the phrases. */
-function wasAccepted({ journal, processes }: RunHistory, atMs: number, ...phrases: readonly string[]): boolean {
+export function wasAccepted({ journal, processes }: RunHistory, atMs: number, ...phrases: readonly string[]): boolean {
   const ids = processes.flatMap((process) => (process.atMs <= atMs ? (process.accept ?? []) : []));
   return journal
     .flatMap(({ event }) => (event.type === 'run.paused' && event.code === 'plan.moved' ? (event.acceptable ?? []) : []))

@@ -2,7 +2,7 @@
 import { isShutdownMethod } from '../../src/model/guests/evacuation-method.ts';
 import type { MachinePlan, NodePlan } from '../../src/model/plan/plan.ts';
 import type { TimedWorldCommand } from '../world/events.ts';
-import { findBindingPlans, lateArrivalMs, isUnforeseenMove } from './approved-plan.ts';
+import { findBindingPlans, lateArrivalMs, isUnforeseenMove, wasAccepted } from './approved-plan.ts';
 import { readGuestPolicyAt } from './configuration.ts';
 import { happenedJustBefore, listPackagesChangedBy, type RunHistory, type TimedJournalEvent } from './history.ts';
 
@@ -42,7 +42,7 @@ function findDroppedDrain(turn: NodePlan, command: TimedWorldCommand, began: Tim
   const { node, steps, set, guests } = turn;
   const upgradeIndex = steps.findIndex(({ kind }) => kind === 'upgrade');
   const drains = steps.flatMap((step, index) => (step.kind === 'drain' && index < upgradeIndex ? [step] : []));
-  if (drains.length === 0) return undefined;
+  if (drains.length === 0 || wasAccepted(history, command.atMs, `${node}: is no longer drained`)) return undefined;
   const installed = listPackagesChangedBy(command, facts).map(({ name }) => name);
   if (!set.changes.every(({ name }) => installed.includes(name))) return undefined;
   const nextRunAt = journal.find(({ event, at }) => event.type === 'run.began' && at > began.at)?.at ?? Infinity;

@@ -3,12 +3,10 @@
  * another order and with other live migrations, but it may not install, restart, stop or patch anything further.
  */
 import type { Config } from '../config/schema.ts';
-import { isPackageSubset } from '../model/packages/package-set.ts';
-import { getDrainScope } from '../model/plan/drain-scope.ts';
 import { translateLegacyNodePlans } from '../model/plan/legacy-node-plans.ts';
 import { listChangedPlanDetails } from '../model/plan/plan-facts.ts';
-import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
-import { findOwnRestart, listPlannedInterruptions } from '../model/plan/planned-interruptions.ts';
+import type { MachinePlan, Plan } from '../model/plan/plan.ts';
+import { listPlannedInterruptions } from '../model/plan/planned-interruptions.ts';
 import { limitPossibleRestarts } from '../model/plan/possible-restarts.ts';
 import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import { addHookCommandHashes } from '../model/run/hook-secrets.ts';
@@ -24,11 +22,10 @@ export function listUnapprovedWork(approved: Plan, plan: Plan, config: ApprovalS
   const withHashes = (one: Plan): Plan => ({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
   const admitted = withHashes(translateLegacyNodePlans(approved, plan));
   const revised = withHashes(limitPossibleRestarts(plan, approved));
-  const widenings = listPlanWidenings({ admitted, revised });
+  const widenings = listPlanWidenings({ admitted, revised, config });
   const work = [
     ...widenings.filter(({ kind }) => kind === 'scope'),
-    ...revised.nodePlans.flatMap((turn) => compareTurn(admitted.nodePlans, turn, (old) => listNodeChanges(old, turn, config))),
-    ...(revised.machines ?? []).flatMap((turn) => compareTurn(admitted.machines ?? [], turn, listMachineChanges)),
+    ...(revised.machines ?? []).flatMap((turn) => compareMachineTurn(admitted.machines ?? [], turn)),
     ...listDroppedHooks(admitted, revised),
     ...listChangedPlanDetails(admitted, revised, acceptsOtherUpdates).map(({ about, what }) => ({ subject: about, what })),
     ...widenings.filter(({ kind }) => kind === 'packages' && !acceptsOtherUpdates),
@@ -36,13 +33,12 @@ export function listUnapprovedWork(approved: Plan, plan: Plan, config: ApprovalS
   return work.map(({ subject, what }) => `${subject}: ${what}`);
 }
 
-function compareTurn<T extends NodePlan | MachinePlan>(
-  approved: readonly T[],
-  turn: T,
-  listChanges: (old: T, turn: T) => readonly string[],
+function compareMachineTurn(
+  approved: readonly MachinePlan[],
+  turn: MachinePlan,
 ): readonly { readonly subject: string; readonly what: string }[] {
   const old = approved.find(({ node }) => node === turn.node);
-  return old === undefined ? [] : listChanges(old, turn).map((what) => ({ subject: turn.node, what }));
+  return old === undefined ? [] : listMachineChanges(old, turn).map((what) => ({ subject: turn.node, what }));
 }
 
 /** A hook may protect its machines, so it is only dropped together with them. */
@@ -54,18 +50,6 @@ function listDroppedHooks({ hooks = [] }: Plan, plan: Plan): readonly { readonly
       ({ name, subjects }) => plan.hooks?.some((hook) => hook.name === name) !== true && subjects.some((title) => affected.has(title)),
     )
     .map(({ name }) => ({ subject: `hook ${name}`, what: 'no longer runs' }));
-}
-
-/**
- * A drain protects guests, so it may be dropped only together with a package or the reboot that may have been its reason. A drain of the HA
- * guests also ends with the node's last HA guest, which only the setting tells apart.
- */
-function listNodeChanges(old: NodePlan, turn: NodePlan, { drain }: ApprovalSettings): readonly string[] {
-  const doesLess = !isPackageSubset(old.set, turn.set) || (findOwnRestart(old) !== undefined && findOwnRestart(turn) === undefined);
-  const [before, after] = [getDrainScope(old.steps), getDrainScope(turn.steps)];
-  const movesHaGuests = ({ guests }: NodePlan): boolean => guests.some(({ method }) => method === 'ha-manager');
-  const losesDrain = before === 'all' ? after !== 'all' : movesHaGuests(old) && !movesHaGuests(turn) && drain === 'when-rebooting';
-  return losesDrain && !doesLess ? ['is no longer drained before the upgrade'] : [];
 }
 
 /** Restarts are compared as disruptions, packages by their versions, backups by their storage, and no approval covers the clean-up. */

@@ -7,6 +7,8 @@ import type { Config } from '../config/schema.ts';
 import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { diffPackageSets, emptyPackageSet, isPackageSubset } from '../model/packages/package-set.ts';
 import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
+import { getDrainScope, type DrainScope } from '../model/plan/drain-scope.ts';
+import { translateLegacyNodePlans } from '../model/plan/legacy-node-plans.ts';
 import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
 import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
 import { restoreLegacyRestartCauses } from '../model/plan/possible-restarts.ts';
@@ -38,13 +40,15 @@ export interface PlanWidening {
   readonly identity?: unknown;
 }
 
+type DrainSetting = Partial<Pick<Config, 'drain'>>;
+
 export interface PlanRevisionRequest {
   readonly admitted: Plan;
   readonly revised: Plan;
   /** The node whose repositories no longer offer a planned update. Its packages differ although it gets no further ones. */
   readonly withdrawnOn?: string | undefined;
   readonly run: PlanBinding;
-  readonly config: Pick<Config, 'timer' | 'on_repository_change'>;
+  readonly config: Pick<Config, 'timer' | 'on_repository_change'> & DrainSetting;
 }
 
 export type PlanRevisionVerdict =
@@ -96,7 +100,8 @@ export function listPlanWidenings({
   admitted,
   revised,
   withdrawnOn,
-}: Pick<PlanRevisionRequest, 'admitted' | 'revised' | 'withdrawnOn'>): readonly PlanWidening[] {
+  config,
+}: Pick<PlanRevisionRequest, 'admitted' | 'revised' | 'withdrawnOn'> & { readonly config: DrainSetting }): readonly PlanWidening[] {
   const admittedTurns = new Map(listTurns(admitted).map((turn) => [turn.node, turn]));
   // A guest counts as announced for the whole run, because the run itself may move it to a node that is patched later.
   const announced = listTurns(admitted).flatMap(listDisruptedGuests);
@@ -113,7 +118,35 @@ export function listPlanWidenings({
       })),
     ];
   });
-  return [...inTurns, ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? [])];
+  return [
+    ...inTurns,
+    ...listDroppedDrains(admitted, revised, config),
+    ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? []),
+  ];
+}
+
+function listDroppedDrains(admitted: Plan, revised: Plan, config: DrainSetting): readonly PlanWidening[] {
+  const { nodePlans } = translateLegacyNodePlans(admitted, revised);
+  return revised.nodePlans
+    .filter((turn) => nodePlans.some((old) => old.node === turn.node && dropsDrain(old, turn, config)))
+    .map(({ node }) => ({ kind: 'scope', subject: node, what: 'is no longer drained before the upgrade' }));
+}
+
+/**
+ * A drain protects guests from the upgrade, so it may be dropped only together with a package or the reboot that may have been its reason. A
+ * drain of the HA guests also ends with the node's last HA guest, which only the setting tells apart.
+ */
+function dropsDrain(old: NodePlan, turn: NodePlan, { drain }: DrainSetting): boolean {
+  if (!isPackageSubset(old.set, turn.set) || (restartsMachine(old) && !restartsMachine(turn))) return false;
+  const [before, after] = [getDrainScopeBeforeUpgrade(old), getDrainScopeBeforeUpgrade(turn)];
+  if (before === 'ha') return after === 'none' && drain === 'when-rebooting' && old.guests.some(({ method }) => method === 'ha-manager');
+  // A reboot that has come into doubt postpones the drain too, whatever the setting.
+  const remaining = drain === 'when-rebooting' ? after : getDrainScope(turn.steps);
+  return before === 'all' && remaining !== 'all';
+}
+
+function getDrainScopeBeforeUpgrade({ drained, steps }: NodePlan): DrainScope {
+  return drained ? getDrainScope(steps) : 'none';
 }
 
 function listTurns({ nodePlans, machines = [] }: Plan): readonly Turn[] {

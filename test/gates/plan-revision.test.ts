@@ -174,3 +174,29 @@ test('admits a restart after the upgrade only if the plan announced it for that 
   const noteOfEarlierRelease = { note: 'is restarted if old code of libssl3t64 is still in use after the upgrade' };
   assert.deepEqual([admits(noteOfEarlierRelease), admits(noteOfEarlierRelease, bound)], [true, false]);
 });
+
+const drain = buildNodeStep('drain', { why: 'drain: always' });
+const drained = node({ drained: true, steps: [drain, upgrade] });
+const drainedForReboot = node({ drained: true, steps: [drain, upgrade, reboot] });
+const drainedAfterUpgrade = node({ steps: [upgrade, drain, reboot] });
+const haDrain = { drained: true, steps: [buildNodeStep('drain', { onlyHa: true }), upgrade] };
+const haGuests = [{ vmid: 102, method: 'ha-manager' }] as unknown as NodePlan['guests'];
+const haDrained = node({ ...haDrain, guests: haGuests });
+
+for (const [change, admitted, revised, setting, verdict] of [
+  ['is dropped', drained, node(), 'auto', 'pause'],
+  ['is limited to the HA guests', drained, haDrained, 'auto', 'pause'],
+  ['is dropped with a package', drained, noPackages, 'auto', 'admit'],
+  ['is dropped with the reboot', drainedForReboot, node(), 'auto', 'admit'],
+  ['is postponed by the setting', drainedForReboot, drainedAfterUpgrade, 'when-rebooting', 'pause'],
+  ['is postponed with a reboot that is in doubt', drainedForReboot, drainedAfterUpgrade, 'auto', 'admit'],
+  ['was planned after the upgrade', drainedAfterUpgrade, drainedAfterUpgrade, 'when-rebooting', 'admit'],
+  ['is kept although the setting has changed', drained, drained, 'when-rebooting', 'admit'],
+  ['of HA guests is dropped by the setting', haDrained, node(), 'when-rebooting', 'pause'],
+  ['of HA guests is dropped with the last of them', haDrained, node(), 'auto', 'admit'],
+  ['of HA guests is kept although the setting has changed', haDrained, haDrained, 'when-rebooting', 'admit'],
+  ['of HA guests moved nobody', node(haDrain), node(), 'when-rebooting', 'admit'],
+] as const)
+  test(`a bound run ${verdict === 'pause' ? 'pauses' : 'continues'} if a drain ${change}`, () => {
+    assert.equal(decide(admitted, revised, { config: { ...config, drain: setting } }).kind, verdict);
+  });

@@ -22,7 +22,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'plan.moved': {
     means:
-      'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down.',
+      'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down. It pauses too before it upgrades without a drain, snapshot or backup of that plan.',
     fix: 'The pause lists the differences and an id. To continue with exactly these, run `proxroll resume --accept ID`. Otherwise undo the change and resume, or run `proxroll cancel`. `on_repository_change: continue` accepts other packages in every run.',
     more: 'No id is offered if the cluster changed before the run had begun its work, or if the upgrade would now remove further packages or install another release. Cancel the run and start a new one.',
   },
