@@ -3,12 +3,11 @@ import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
-import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { RunContext } from '../run-context.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
-import { handleMachineFailure } from './turn-outcome.ts';
+import { handleMachineFailure, revertChangesOfMachine } from './turn-outcome.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
@@ -26,12 +25,7 @@ export async function executeBackupStep(step: MachineStep, context: RunContext):
 async function endSkippedTurn(step: MachineStep, { draft }: GuestSkippedError, context: RunContext): Promise<void> {
   const { node } = step;
   // A server has been taken out of service for a backup that freezes it.
-  const changes = context
-    .state()
-    .temporaryChanges.filter((change) =>
-      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(node),
-    );
-  await revertTemporaryChanges(changes, context);
+  await revertChangesOfMachine(node, context);
   await warnAboutFailedHooks(await endTurnDisruptions(node, 'failed', context), context);
   const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
   await context.record({

@@ -141,15 +141,20 @@ function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | 
   return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
 }
 
-/** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
-async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext, isReachable = true): Promise<void> {
-  const { node } = step;
+/** Reverts the temporary changes of the machine itself, and of the guests that were stopped or moved for it. */
+export function revertChangesOfMachine(machine: string, context: RunContext): Promise<void> {
   const changes = context
     .state()
     .temporaryChanges.filter((change) =>
-      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(node),
+      ['title' in change ? change.title : change.node, 'onBehalfOf' in change ? change.onBehalfOf : undefined].includes(machine),
     );
-  await revertTemporaryChanges(changes, context);
+  return revertTemporaryChanges(changes, context);
+}
+
+/** Reverts the temporary changes that were made for the machine, and records the machine as failed. */
+async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext, isReachable = true): Promise<void> {
+  const { node } = step;
+  await revertChangesOfMachine(node, context);
   const { extent, set } = getInstalledPackages(node, context.state());
   const packages = set.changes.length;
   const rebooted = getRestartStatus(node, context.state()) !== 'waiting';
