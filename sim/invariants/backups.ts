@@ -107,8 +107,9 @@ export function checkNoBackupLockLeft(history: RunHistory): string | undefined {
     if (!hasEnded && (event.type !== 'run.paused' || event.code !== 'asked' || event.headline.includes('asked to stop'))) continue;
     const isFinal = hasEnded && position === journal.length - 1;
     for (const guest of guests) {
-      const said = listStatementsAbout(guest, journal.slice(0, position + 1));
-      const what = findUnexcusedLock(guest, facts.slice(0, at), said) ?? (isFinal ? findSnapshotLeftover(guest, said) : undefined);
+      const reportedText = listStatementsAbout(guest, journal.slice(0, position + 1));
+      const what =
+        findUnexcusedLock(guest, facts.slice(0, at), reportedText) ?? (isFinal ? findSnapshotLeftover(guest, reportedText) : undefined);
       if (what !== undefined) return `${formatGuestTitle(guest)} ${what} when the run ${hasEnded ? 'ends' : 'pauses'}`;
     }
   }
@@ -124,24 +125,25 @@ function listStatementsAbout(guest: SimGuest, journal: RunHistory['journal']): s
   return reports.flatMap(({ node, left }) => (node === formatGuestTitle(guest) ? left : [])).join('\n');
 }
 
-function findUnexcusedLock({ vmid }: SimGuest, facts: RunHistory['facts'], said: string): string | undefined {
+function findUnexcusedLock({ vmid }: SimGuest, facts: RunHistory['facts'], reportedText: string): string | undefined {
   const types = facts.map(({ event }) => ('owner' in event && event.owner === 'proxroll' && event.vmid === vmid ? event.type : undefined));
   const start = types.lastIndexOf('backup.started');
   const last = facts[types.lastIndexOf('backup.lock')]?.event;
   if (last?.type !== 'backup.lock' || !last.isHeld) return undefined;
   if (!types.includes('backup.ended', start))
-    return said.includes('did not finish in time') ? undefined : 'is still locked by its running backup';
+    return reportedText.includes('did not finish in time') ? undefined : 'is still locked by its running backup';
   const wasHindered = facts.slice(start).some(({ event }) => ['node.down', 'node.left', 'node.cut', 'quorum'].includes(event.type));
-  return wasHindered && said.includes(`unlock ${vmid}`) ? undefined : 'keeps the lock of its backup';
+  return wasHindered && reportedText.includes(`unlock ${vmid}`) ? undefined : 'keeps the lock of its backup';
 }
 
 function findSnapshotLeftover(
   { vmid, snapshots, spec, lock, lockedForSnapshot, lockedForBackupOf }: SimGuest,
-  said: string,
+  reportedText: string,
 ): string | undefined {
   if (lockedForBackupOf !== undefined || spec.snapshots?.includes(temporarySnapshot) === true) return undefined;
-  if (lockedForSnapshot === temporarySnapshot && !said.includes(`unlock ${vmid}`)) return `stays locked (${lock ?? ''}) without advice`;
-  return snapshots.includes(temporarySnapshot) && !said.includes(`delsnapshot ${vmid} ${temporarySnapshot}`)
+  if (lockedForSnapshot === temporarySnapshot && !reportedText.includes(`unlock ${vmid}`))
+    return `stays locked (${lock ?? ''}) without advice`;
+  return snapshots.includes(temporarySnapshot) && !reportedText.includes(`delsnapshot ${vmid} ${temporarySnapshot}`)
     ? "keeps its backup's temporary snapshot without advice"
     : undefined;
 }
