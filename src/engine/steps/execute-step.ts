@@ -171,11 +171,10 @@ function attemptUntilDone(
     progress = getProgress(result);
     if (++attempts === limits.attempts) {
       const tried = attempts === 1 ? 'one attempt' : `${attempts} attempts`;
-      const { code, reason } = describeStepFailure(
-        execution,
-        `${status.evidence} (${tried})`,
-        'advice' in status ? status.advice : undefined,
-      );
+      const evidence = `${status.evidence} (${tried})`;
+      const { code, reason } =
+        (progress === 'under-way' ? undefined : handler.onAttemptsExhausted?.(step, evidence)) ??
+        describeStepFailure(execution, evidence, 'advice' in status ? status.advice : undefined);
       throw new PauseError(status.timeoutCode ?? code, reason);
     }
     await context.record({ type: 'step.retried', step: step.id, detail: status.evidence });

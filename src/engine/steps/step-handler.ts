@@ -53,6 +53,8 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
    * @param advice - The advice from `probe`, if it gave any.
    */
   onTimeout(step: S, evidence: string, advice?: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
+  /** Replaces `onTimeout` if the step's last attempt is known to be over, so that there is nothing to wait for. */
+  onAttemptsExhausted?(step: S, evidence: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
 }
 
 /** Describes a step that has not reached its goal yet. */

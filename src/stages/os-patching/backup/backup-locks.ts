@@ -133,7 +133,7 @@ export async function removeBackupLeftovers(
 }
 
 /** Only a reboot removes the unit of a backup that has started. */
-async function hasNodeRebootedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
+export async function hasNodeRebootedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
   const { hostShell } = getShellOnNodeHostingGuest(step, context);
   return getStepRecoveryData(context.state(), step.id)?.['boot'] !== (await runQuery(hostShell, bootIdAndPid1StartTimeQuery));
 }

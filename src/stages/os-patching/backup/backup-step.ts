@@ -40,7 +40,7 @@ import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-s
 import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
 import { getStepStartMs } from '../steps/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
-import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
+import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { deleteUnusedBackups } from './unused-backups.ts';
 
 export const backUpGuestHandler = defineMachineStep(
@@ -63,6 +63,11 @@ export const backUpGuestHandler = defineMachineStep(
       'protect.failed',
       (node) => `the backup of ${node} did not finish in time, so the guest was not patched`,
       (_node, retry) => `wait for the backup or stop its task in Proxmox VE, then: ${retry}`,
+    ),
+    onAttemptsExhausted: createPauseOnTimeoutHandler(
+      'protect.failed',
+      (node) => `the backup of ${node} could not be made, so the guest was not patched`,
+      (_node, retry) => `fix the cause, then: ${retry}`,
     ),
   },
 );
@@ -171,6 +176,8 @@ async function probeBackup(step: MachineStep, context: RunContext): Promise<Step
   if (job.kind === 'succeeded') await removeSystemdJob(hostShell, unit, job.kind);
   if (backup !== undefined) return { yes: true, detail: backup.volume };
   const evidence = `storage ${getPlannedBackup(step).storage} lists no new backup of the guest`;
+  if (job.kind === 'absent' && (await hasNodeRebootedDuringStep(step, context)))
+    return { yes: false, evidence: `${hostShell.host.name} has rebooted, and ${evidence}`, again: true };
   if (job.kind === 'absent' || made !== undefined) return { yes: false, evidence, again: true };
   throw createBackupFailure(step, 'is missing', { why: evidence, remedy: "check the guest's task log in Proxmox VE" });
 }
