@@ -151,7 +151,7 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help                       show this help
 
     Commands:
-      diff [options] <first> <second>  compare two plans, each given as a plan id, a
+      diff [options] <first> <second>  compare two plans, each given as a digest, a
                                        file written by plan --json, or "now" for the
                                        current plan
     `,

@@ -28,8 +28,8 @@ interface ApproveOptions {
 export function addApproveCommand(program: Command, session: CliSession): void {
   addReasonOption(program.command('approve'))
     .description('approve a plan for the next scheduled run')
-    .argument('[digest]', 'the id of the plan, as printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
-    .option('--schedule <schedule>', 'approve the current plan of this schedule, or withdraw its approval; a plan id needs none')
+    .argument('[digest]', 'the digest of the plan, as printed by proxroll plan; if omitted, show the current plan and ask for confirmation')
+    .option('--schedule <schedule>', 'approve the current plan of this schedule, or withdraw its approval; a digest needs none')
     .option('--withdraw', 'withdraw the current approval')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the approval as JSON')
@@ -125,7 +125,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean, schedule: s
     throw new CommandRefusedError(
       'nothing was approved: confirmation requires an interactive terminal',
       '',
-      `pass the id that proxroll plan${formatScheduleOption(schedule)} prints (proxroll approve DIGEST), or add --yes`,
+      `pass the digest that proxroll plan${formatScheduleOption(schedule)} prints (proxroll approve DIGEST), or add --yes`,
     );
   const actions = await session.connect();
   const { findings, plan } = await actions.plan({

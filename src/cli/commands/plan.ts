@@ -42,8 +42,8 @@ export function addPlanCommand(program: Command, session: CliSession): void {
     .action((targets: readonly string[], options: PlanOptions) => showPlan(session, targets, options));
   plan
     .command('diff')
-    .description('compare two plans, each given as a plan id, a file written by plan --json, or "now" for the current plan')
-    .argument('<first>', 'the first plan: its id (digest), a file written by plan --json, or "now"')
+    .description('compare two plans, each given as a digest, a file written by plan --json, or "now" for the current plan')
+    .argument('<first>', 'the first plan: its digest, a file written by plan --json, or "now"')
     .argument('<second>', 'the plan to compare it with')
     .option('--json', 'print the result as JSON')
     .action((first: string, second: string, _options: { json?: true }, command: Command) =>
@@ -132,11 +132,7 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
     return plan;
   }
   const plan = parsePlanFile(
-    await readFileNamedOnCommandLine(
-      session.environment,
-      name,
-      'the id (digest) of a plan, "now", or a file written by: proxroll plan --json',
-    ),
+    await readFileNamedOnCommandLine(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
   );
   if (plan === undefined)
     throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');

@@ -7,7 +7,7 @@ export const approvalRecord = named(
   'ApprovalRecord',
   'The approval of a plan.',
   object<ApprovalRecord>({
-    digest: [text, 'The id of the approved plan.'],
+    digest: [text, 'The digest of the approved plan.'],
     by: [optional(text), 'Who approved it.'],
     atMs: [number, 'When.'],
     reason: [optional(text), 'The reason that they gave.'],

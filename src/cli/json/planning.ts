@@ -67,7 +67,7 @@ export const planOutput = named(
       readonly changes?: readonly PackageChangeWithChangelog[];
     }
   >({
-    digest: [text, "The plan's id, for `run --plan` and `approve`."],
+    digest: [text, "The plan's digest, for `run --plan` and `approve`."],
     ...checkFields,
     plan: [plan, 'What the run would do.'],
     interruptions: [plannedInterruptions, 'What the run would interrupt, in the order of its turns.'],
@@ -101,6 +101,6 @@ export const approvalOutput = named(
     approved: [boolean, 'False after `--withdraw`.'],
     withdrawn: [optional(texts), 'With `--withdraw`: the schedules that had an approval. The top-level one is called `default`.'],
     usedByRun: [optional(text), 'With `--withdraw`: the unfinished run that has already used its approval, and can still continue.'],
-    digest: [optional(text), "The approved plan's id."],
+    digest: [optional(text), "The approved plan's digest."],
   }),
 );

@@ -237,7 +237,7 @@ export const notStartedOutput = named(
     outcome: [oneOf('dry-run', 'nothing-to-do', 'blocked', 'busy', 'held', 'wait-cancelled', 'not-due'), 'Why not.'],
     findings: [optional(findings), 'The results of the checks.'],
     plan: [optional(plan), 'What a run would do.'],
-    digest: [optional(text), 'The id of the current plan, if it is not the one that `--plan` named.'],
+    digest: [optional(text), 'The digest of the current plan, if it is not the one that `--plan` named.'],
     refused: [optional(text), 'The steps that a dry run did not execute.', { as: 'skippedSteps' }],
     holder: [optional(text), 'Who holds the lock.'],
     hold: [optional(hold), 'The hold on the cluster.'],
