@@ -11,6 +11,7 @@ import { planningBenchmark } from './plan.ts';
 import { pveshBenchmark } from './pvesh.ts';
 import { rehearsalBenchmark } from './rehearse.ts';
 import { scalingBenchmark } from './scaling.ts';
+import { settingsBenchmark } from './settings.ts';
 import { referenceSiteBenchmark } from './sites.ts';
 import { startupBenchmark } from './start.ts';
 import { sweepBenchmark } from './sweep.ts';
@@ -18,6 +19,7 @@ import { updateOverviewBenchmark } from './updates.ts';
 
 export const allBenchmarks: readonly Benchmark[] = [
   referenceSiteBenchmark,
+  settingsBenchmark,
   bootBenchmark,
   pveshBenchmark,
   planningBenchmark,

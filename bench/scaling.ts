@@ -13,7 +13,8 @@ export const scalingBenchmark: Benchmark = {
   name: 'scaling',
   about: 'CPU time of a simulated run on 16 nodes with 300 VMs, relative to 4 nodes with 75 VMs',
   measure: async (_args, size) => {
-    const [smallWorld, largeWorld] = size === 'tiny' ? [buildWorld(3, 0), buildWorld(3, 1)] : [buildWorld(4, 75), buildWorld(16, 300)];
+    const [smallWorld, largeWorld] =
+      size === 'tiny' ? [buildCephWorld(3, 0), buildCephWorld(3, 1)] : [buildCephWorld(4, 75), buildCephWorld(16, 300)];
     // The first run pays for compiling the code, which would make the small cluster look expensive.
     const first = await measureRun(smallWorld);
     const before = size === 'tiny' ? first : await measureRun(smallWorld);
@@ -44,7 +45,7 @@ async function measureRun(world: WorldSpec): Promise<RunCost> {
 }
 
 /** Every node has four OSDs and gets a new kernel. HA manages half of each node's VMs. */
-function buildWorld(nodeCount: number, vmCount: number): WorldSpec {
+export function buildCephWorld(nodeCount: number, vmCount: number): WorldSpec {
   const names = Array.from({ length: nodeCount }, (_, index) => `pve${index + 1}`);
   const buildNode = (index: number) => ({
     ...threeNodeWorld.nodes['pve1'],

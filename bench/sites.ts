@@ -49,7 +49,7 @@ async function measureRun(site: Site, update: 'new kernel' | 'pve-manager'): Pro
 }
 
 /** The bound covers only the nodes, so the run patches no guest and no other machine. */
-function readNodeConfig(site: Site): Config {
+export function readNodeConfig(site: Site): Config {
   const config = configSchema.parse(parse(site.config));
   return { ...config, guests: { ...config.guests, patch: {} }, machines: {} };
 }
