@@ -21,10 +21,11 @@ export const optionalExplanationFields: Fields<Partial<Pick<Finding, 'headline' 
 
 const subjectField = [machineTitle, 'What is affected, such as `cluster`, `pve2` or `vm 101 (db)`.'] as const;
 
-const fix = object<Omit<NonNullable<Finding['fixes']>[number], 'startsRun'>>({
+const fix = object<NonNullable<Finding['fixes']>[number]>({
   how: [text, 'What to do.', { as: 'description' }],
   lines: [optional(texts), 'The lines to append to the configuration file.'],
   shutsDown: [flag, 'True if the affected guests would be down while their node reboots.'],
+  startsRun: [flag, 'True if the fix includes a run, which other blockers can refuse.'],
 });
 
 const findingKey = object<FindingKey>({

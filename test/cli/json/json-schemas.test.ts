@@ -7,6 +7,8 @@ import type { CliEnvironment } from '../../../src/cli/interfaces.ts';
 import { buildCliProgram } from '../../../src/cli/program.ts';
 import { CliSession } from '../../../src/cli/session.ts';
 import { storedNames } from '../../../src/model/stored-names.ts';
+import { generateRandomCluster, openCluster } from '../../agreement/clusters.ts';
+import { withRealValues } from '../../agreement/faithful-copy/real-values.ts';
 import { assertValidOutput } from '../json-validation.ts';
 
 /** Hidden commands are included. */
@@ -78,3 +80,10 @@ for (const [what, stdout, exit] of [
     assertValidOutput(['approve', '--json'], '{"approved": true}', 0);
     assert.throws(() => assertValidOutput(['approve', '--json'], stdout, exit), assert.AssertionError);
   });
+
+test('a fix that includes a run is described', async () => {
+  const program = await openCluster(withRealValues(generateRandomCluster(87000595), 87000595));
+  const { out } = await program.calls(['check', '--json']);
+  assert.match(out, /"startsRun": true/);
+  assertValidOutput(['check', '--json'], out, 0);
+});
