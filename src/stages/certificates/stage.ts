@@ -197,6 +197,8 @@ export const certificatesStage: MachinePatchStage = {
       skippedMachines: plans.flatMap((result) => ('steps' in result ? [] : [result])),
     };
   },
+  // A server reads all its certificates when it reloads, and fails on a key pair that is half written.
+  getMaxConcurrency: () => 1,
   listConfiguredMachines: ({ certificates: all }) => Object.keys(all).map(formatCertificateTitle),
   readPatchStatus: async (runtime, cluster) => {
     const all = await mapCertificates(runtime, cluster, (certificate, _settings, state): readonly MachinePatchStatus[] => {
