@@ -1,4 +1,5 @@
 /** Chooses the versions that apt installs, given its pins and the relations between packages (seen with apt 2.6). */
+import { gunzipSync } from 'node:zlib';
 import { compareVersions } from '../../src/model/packages/version.ts';
 import type { SimAptState, SimPendingPackage } from './apt-state.ts';
 
@@ -20,7 +21,9 @@ export interface SimResolution {
   readonly keptBack: readonly string[];
 }
 
-export function parsePreferences(text: string): readonly SimPin[] {
+/** Long preferences arrive compressed and in base64, as `base64 -d | gzip -d` reads them. */
+export function parsePreferences(argument: string): readonly SimPin[] {
+  const text = argument.startsWith('H4sI') ? gunzipSync(Buffer.from(argument, 'base64')).toString() : argument;
   return Array.from(text.matchAll(/^Package: (.*)\nPin: version (.*)\nPin-Priority: (-?)\d+$/gm), ([, names = '', version = '', sign]) => ({
     packages: names.split(' ').map((name) => name.replace(/:any$/, '')),
     version,

@@ -1,16 +1,25 @@
 /** Gives apt pins for a single call, so that nothing stays on the machine. Source: `man apt_preferences`, seen with apt 2.6. */
+import { gzipSync } from 'node:zlib';
 import type { WithheldVersion } from '../../model/packages/package-set.ts';
 import { getKernelSeriesPackage, isValidRejectedPackage, isValidVersionPattern } from '../../model/packages/rejection.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import type { Argv } from '../../ports/shell.ts';
+
+/** Defines a shell function that prints the preferences from the result of `encodeAptPreferences`. It fails if they are damaged. */
+export const printAptPreferencesFunction =
+  'print_pins() { case $1 in Package*) printf %s "$1" ;; *) printf %s "$1" | base64 -d | gzip -d ;; esac; }';
+
+/** Linux allows 128 KiB for one argument, and a command for another machine is one argument as a whole, with all its scripts. */
+const maxPlainPreferencesLength = 32 * 1024;
 
 /**
  * Writes the preferences to a file that is deleted at once and stays open, because apt ignores anything but a regular file. That file
  * replaces the machine's own `/etc/apt/preferences`, which is therefore appended. The first stanza that matches a version counts.
  */
 export const aptPinsWrapperScript = `set -e
+${printAptPreferencesFunction}
 file=$(mktemp); exec 4<"$file" 5>"$file"; rm "$file"
-printf %s "$1" >&5; shift
+print_pins "$1" >&5; shift
 own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
 [ ! -f "$own" ] || cat "$own" >&5
 [ -f /proc/self/fd/4 ] || { echo 'E: cannot give apt its pins, because /proc is not mounted' >&2; exit 100; }
@@ -21,7 +30,13 @@ export function withAptPins(argv: Argv, pins: readonly WithheldVersion[] = []): 
   if (pins.length === 0) return argv;
   const [program, ...rest] = argv;
   const option = 'Dir::Etc::Preferences=/proc/self/fd/4';
-  return ['sh', '-c', aptPinsWrapperScript, 'apt-pins', formatAptPreferences(pins), program, '-o', option, ...rest];
+  return ['sh', '-c', aptPinsWrapperScript, 'apt-pins', encodeAptPreferences(pins), program, '-o', option, ...rest];
+}
+
+/** Returns the preferences as one argument, which is compressed if they are long. Its line break keeps it out of messages. */
+export function encodeAptPreferences(pins: readonly WithheldVersion[]): string {
+  const text = formatAptPreferences(pins);
+  return text.length <= maxPlainPreferencesLength ? text : `${gzipSync(text).toString('base64')}\n`;
 }
 
 /**

@@ -1,10 +1,13 @@
 /** Tests the pins with the real apt, which only simulates, on package lists in a temporary folder. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { formatAptPreferences } from '../../../src/clients/apt/pins.ts';
+import { buildSingleCommandScript, wrapInPosixShell } from '../../../src/adapters/shell/remote-script.ts';
+import { formatAptPreferences, withAptPins } from '../../../src/clients/apt/pins.ts';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { simulateWithPins } from '../../../src/clients/apt/withheld-updates.ts';
+import { mutatingCommand } from '../../../src/clients/core/command.ts';
 import { runQuery } from '../../../src/clients/core/query.ts';
 import { getPackageSpec, type WithheldVersion } from '../../../src/model/packages/package-set.ts';
 import { skipWithoutApt as skip, withPrivateAptRoot } from './private-root.ts';
@@ -108,4 +111,22 @@ test('a simulation that still installs a rejected version is refused', { skip },
 test('a name or version cannot write another pin', () => {
   for (const bad of [pin('a\nPin-Priority: 1001', '1'), pin('a b', '1'), pin('*', '1'), pin('/a/', '1'), pin('a', '1\n'), pin('a', '/1/')])
     assert.throws(() => formatAptPreferences([bad]), /not a valid pin/);
+});
+
+test('the longest list of rejections reaches apt, also as one command line over SSH', { skip }, async () => {
+  const hash = (index: number) => createHash('sha256').update(`${index}`).digest('hex');
+  const others = Array.from({ length: 1998 }, (_, index) => pin(`libexample-${hash(index).slice(0, 12)}`, `1:${index}.2.3-4+deb13u1`));
+  const pins = [pin('first', '2'), ...others, pin('last', '2')];
+  assert.deepEqual(
+    await simulate(
+      ['first 1', 'last 1', 'own 1', 'other 1'],
+      ['first 2', 'last 2', 'own 2', 'other 2'],
+      pins,
+      'Package: own\nPin: version 2\nPin-Priority: -1\n',
+    ),
+    { installs: ['other=2'], withheld: ['first=2', 'last=2'], removals: [], keptBack: [] },
+  );
+  const command = mutatingCommand(1000, ...withAptPins(['apt-get', 'dist-upgrade'], pins));
+  // Linux allows 128 KiB for one argument, and sshd passes the whole command line as one.
+  assert.ok(wrapInPosixShell(buildSingleCommandScript(command, 'sudo', 'marker')).length < 128 * 1024);
 });
