@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
 import type { GuestSpec, PackageSpec } from '../../sim/world/spec.ts';
+import { getTrackedFixesPath } from '../../src/engine/cves/unused-fixes.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
@@ -139,4 +140,17 @@ test('the plan and the summary count the guests that leave for a reboot that onl
   await show('run --yes');
   assert.deepEqual(listReboots(), ['pve2']);
   assert.match(await show('status'), /2 of 2 guests moved/);
+});
+
+test('a damaged record of fixes keeps a restart due, until the guest has restarted', async () => {
+  const { program, show, listStops } = await createProgram('restart_for_fixes: none', [], [library]);
+  await program.runs();
+  for (const damage of ['[{"name":"libssl', '{}']) {
+    program.disk.files.set(getTrackedFixesPath('ct 120 (web)'), damage);
+    assert.match(await show('updates --refresh 120'), /the security fix for libssl3t64 is not in use/, damage);
+  }
+  await show('run --reboot-only --stage guests --yes');
+  assert.deepEqual(listStops(), [120]);
+  program.disk.files.set(getTrackedFixesPath('ct 120 (web)'), '');
+  assert.match(await show('updates --refresh 120'), /up to date/);
 });

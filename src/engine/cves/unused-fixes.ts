@@ -8,6 +8,7 @@ import { listPendingCveFixes, type PackagesInUseFacts } from '../../model/cves/f
 import {
   addSecurityFixes,
   judgeSecurityFixes,
+  listPossibleFixes,
   listSecurityFixes,
   omitSupersededFixes,
   selectFixesToCheck,
@@ -20,6 +21,8 @@ import { getMachineFileName, readChangelogCache } from './changelog-cache.ts';
 import { readCodeInUse } from './code-in-use.ts';
 
 const fileSchema = z.array(z.object({ name: z.string(), version: z.string(), wasInUse: z.literal(true).exactOptional() }));
+
+type StoredFixes = readonly SecurityFix[] | 'damaged';
 
 export interface UnusedFixQuery {
   /** The updates that are known to be pending. They spare the machine a query for fixes that it cannot have yet. */
@@ -39,7 +42,9 @@ export async function readUnusedSecurityFixes(
   const machine = hostShell.host.name;
   const [stored, changelogs] = await Promise.all([readTrackedFixes(store, machine), readChangelogCache(store, machine)]);
   const namedByChangelogs = listPendingCveFixes(changelogs, 0).flatMap(({ binaries = [], isKernel }) => (isKernel ? [] : binaries));
-  const { settled, toCheck } = selectFixesToCheck(addSecurityFixes(stored, [...namedByChangelogs, ...found]), pending);
+  const tracked = stored === 'damaged' ? await rebuildTrackedFixes(hostShell, readFacts) : knownValue(stored);
+  if (!tracked.known) return tracked;
+  const { settled, toCheck } = selectFixesToCheck(addSecurityFixes(tracked.value, [...namedByChangelogs, ...found]), pending);
   const facts = toCheck.length === 0 ? undefined : await readFacts(hostShell);
   const { fixes, unused } =
     facts === undefined
@@ -49,39 +54,44 @@ export async function readUnusedSecurityFixes(
   return unused;
 }
 
+async function rebuildTrackedFixes(
+  hostShell: HostShell,
+  readFacts: NonNullable<UnusedFixQuery['readFacts']>,
+): Promise<QueryResult<readonly SecurityFix[]>> {
+  const facts = await readFacts(hostShell);
+  const possible = facts === undefined ? unknownValue('its installed packages cannot be read') : listPossibleFixes(facts);
+  return possible.known
+    ? knownValue(addSecurityFixes([], possible.value))
+    : unknownValue(`the record of its security fixes is damaged, and cannot be rebuilt: ${possible.why}`);
+}
+
 /** Tracks the security fixes among these updates, so that they are still recognised after anyone has installed them. */
 export function trackPendingUpdates(pending: readonly PackageChange[]): UnusedFixQuery {
   return { pending, found: listSecurityFixes(pending) };
 }
 
-/** Tracks further fixes without contacting the machine. */
+/** Tracks further fixes without contacting the machine. A damaged file stays, so that the next query of the machine rebuilds it. */
 export async function trackSecurityFixes(store: StateStore, machine: string, found: readonly SecurityFix[]): Promise<void> {
   if (found.length === 0) return;
   const stored = await readTrackedFixes(store, machine);
-  await writeTrackedFixes(store, machine, stored, addSecurityFixes(stored, found));
+  if (stored !== 'damaged') await writeTrackedFixes(store, machine, stored, addSecurityFixes(stored, found));
 }
 
 export function getTrackedFixesPath(machine: string): string {
   return `security-fixes/${getMachineFileName(machine)}`;
 }
 
-/** A damaged file counts as empty. The changelog cache and the inventory then bring back the fixes that name a CVE. */
-async function readTrackedFixes(store: StateStore, machine: string): Promise<readonly SecurityFix[]> {
+async function readTrackedFixes(store: StateStore, machine: string): Promise<StoredFixes> {
   try {
     const text = await store.read(getTrackedFixesPath(machine));
-    return text === undefined ? [] : (fileSchema.safeParse(JSON.parse(text)).data ?? []);
+    return text === undefined ? [] : (fileSchema.safeParse(JSON.parse(text)).data ?? 'damaged');
   } catch (error) {
-    if (error instanceof SyntaxError || error instanceof FileTooLargeError) return [];
+    if (error instanceof SyntaxError || error instanceof FileTooLargeError) return 'damaged';
     throw error;
   }
 }
 
-async function writeTrackedFixes(
-  store: StateStore,
-  machine: string,
-  stored: readonly SecurityFix[],
-  fixes: readonly SecurityFix[],
-): Promise<void> {
+async function writeTrackedFixes(store: StateStore, machine: string, stored: StoredFixes, fixes: readonly SecurityFix[]): Promise<void> {
   const text = JSON.stringify(omitSupersededFixes(fixes));
   if (text !== JSON.stringify(stored)) await ignoreDiskFullError(store.write(getTrackedFixesPath(machine), `${text}\n`));
 }

@@ -4,7 +4,7 @@
  */
 import { isProxmoxKernelPackage, isSecurityUpdate, stripArchitecture, type PackageChange } from '../packages/package-set.ts';
 import { compareVersions } from '../packages/version.ts';
-import { knownValue, type QueryResult } from '../query-result.ts';
+import { knownValue, mapQueryResult, type QueryResult } from '../query-result.ts';
 import { isInstalledVersionInUse, type PackagesInUseFacts } from './fix-state.ts';
 import { getKernelImageRelease, type PackageVersionChange } from './source-updates.ts';
 
@@ -25,6 +25,16 @@ export function listSecurityFixes(changes: readonly PackageChange[]): readonly S
     change.from !== undefined && isSecurityUpdate(change) && compareVersions(change.to, change.from) > 0
       ? [{ name: stripArchitecture(change.name), version: change.to }]
       : [],
+  );
+}
+
+/** Replaces a lost record of fixes: any package that has changed since the boot may have brought one. */
+export function listPossibleFixes({ installed, changedSinceBoot }: PackagesInUseFacts): QueryResult<readonly SecurityFix[]> {
+  return mapQueryResult(changedSinceBoot, (names) =>
+    names.flatMap((name) => {
+      const version = installed.get(name)?.version;
+      return version === undefined ? [] : [{ name, version }];
+    }),
   );
 }
 
