@@ -3,8 +3,10 @@ import { z } from 'zod';
 import { guestPolicies } from '../../model/guests/evacuation-method.ts';
 import { parseVmidReference } from '../../model/guests/selector.ts';
 import { parsePatchSwitch, type GuestPatchEntry } from '../sections/guest-patch.ts';
+import type { HookConfig } from '../sections/hooks.ts';
 import type { Config } from '../sections/top-level.ts';
 import { vmidKeySchema } from '../sections/value-schemas.ts';
+import { isSetInConfigFile } from '../source.ts';
 import { defineOldKey, type OldKey } from './old-key.ts';
 
 const policySchema = z.enum(guestPolicies);
@@ -43,6 +45,17 @@ export function addOldPatchDefaults(config: Config): Config {
     entries.map(([key, entry]) => [key, typeof entry === 'object' ? { checks: [], snapshot: false, ...entry } : entry]),
   );
   return { ...config, guests: { ...config.guests, patch } };
+}
+
+/** If the file gives a hook `tags`, `config show --json` prints its tags only there, and not in `only` too. */
+export function separateOldHookTags(config: Config): Config {
+  const hooks = Object.entries(config.hooks).map(([name, hook]): [string, HookConfig] => {
+    if (!isSetInConfigFile(config, ['hooks', name, 'tags'])) return [name, hook];
+    const { only = [], ...rest } = hook;
+    const others = only.filter((target) => !String(target).startsWith('tag:'));
+    return [name, others.length === 0 ? rest : { ...hook, only: others }];
+  });
+  return { ...config, hooks: Object.fromEntries(hooks) };
 }
 
 export const oldGuestKeys: readonly OldKey[] = [

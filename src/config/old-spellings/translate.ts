@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { applyWrittenMoveLimits } from '../sections/limits.ts';
 import type { Config } from '../sections/top-level.ts';
-import { addOldPatchDefaults } from './guest-keys.ts';
+import { addOldPatchDefaults, separateOldHookTags } from './guest-keys.ts';
 import { oldKeys, oldValues } from './keys.ts';
 import type { TranslatedSetting } from './old-key.ts';
 
@@ -94,7 +94,7 @@ const TranslatingObject = z.core.$constructor<z.ZodObject>('TranslatingObject', 
 
 /** Adds the fields that `proxroll config show --json` had in earlier releases. */
 export function addOldKeys(config: Config): object {
-  const draft = new ConfigDraft(addOldPatchDefaults(config));
+  const draft = new ConfigDraft(separateOldHookTags(addOldPatchDefaults(config)));
   for (const key of oldKeys)
     for (const path of expandPath(key.path, config)) {
       const value = key.show(config, path);

@@ -62,3 +62,21 @@ test('config show --json has both spellings, and is a valid configuration', asyn
   assert.deepEqual([shown['on_repository_change'], shown['moved_packages'], shown['after_first_node']], ['continue', 'go-on', 'go-on']);
   assert.equal(load(JSON.stringify(shown)).on_repository_change, 'continue');
 });
+
+test("config show --json keeps a hook's tags out of only, unless the file has them there", async () => {
+  const hook = (selection: string) => `{ for: guests, before: /opt/drain, ${selection} }`;
+  const text = `hooks: { a: ${hook('only: [110], tags: [k8s]')}, b: ${hook('tags: [k8s]')}, c: ${hook('only: [110, "tag:k8s"]')} }`;
+  const shown = (await runConfigShow(text)) as { readonly hooks: Readonly<Record<string, { only?: unknown; tags?: unknown }>> };
+  assert.deepEqual(
+    Object.values(shown.hooks).map(({ only, tags }) => [only, tags]),
+    [
+      [[110], ['k8s']],
+      [undefined, ['k8s']],
+      [[110, 'tag:k8s'], ['k8s']],
+    ],
+  );
+  assert.deepEqual(
+    Object.values(load(JSON.stringify(shown)).hooks).map(({ only }) => only),
+    [[110, 'tag:k8s'], ['tag:k8s'], [110, 'tag:k8s']],
+  );
+});
