@@ -30,7 +30,7 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
   // Without active services, the master and the LRMs may go idle and stop updating their timestamps.
   const hasActiveServices = activeHa.services.some((service) => service.requested !== 'ignored');
   return [
-    hasActiveServices ? checkHaMaster(activeHa) : [],
+    hasActiveServices ? checkHaMaster(activeHa, context) : [],
     context.cluster.nodes
       .filter((node) => !isToleratedOfflineNode(node, context))
       .flatMap((node) => checkHaNode(node.name, activeHa.nodes[node.name], hasActiveServices, context)),
@@ -42,7 +42,7 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
 
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
-function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
+function checkHaMaster(ha: ActiveHa, { cluster }: PreflightContext): PreflightCheckFindings {
   const advice = 'on each node: systemctl status pve-ha-crm; one node must become the HA master';
   if (ha.master === undefined || ha.master === '')
     return {
@@ -64,7 +64,9 @@ function checkHaMaster(ha: ActiveHa): PreflightCheckFindings {
     subject: 'cluster',
     headline: `the HA master ${ha.master} does not respond`,
     evidence: `the HA master last reported ${formatDuration(ha.masterAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
-    advice: `on ${ha.master}: systemctl status pve-ha-crm`,
+    advice: cluster.nodes.some(({ name, online }) => name === ha.master && online)
+      ? `on ${ha.master}: systemctl status pve-ha-crm`
+      : advice,
   };
 }
 
@@ -153,7 +155,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   const { sid, node, state, target } = service;
   const maintenanceNode = getHaFailbackNode(service);
   if (service.requested === 'ignored') return [];
-  const evidence = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
+  const evidence = `its state is ${state}${node === '' ? '' : ` on ${node}`}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
   const toBlocker = (headline: string, advice: string): readonly FindingWithoutCheckName[] => [
     { severity: 'blocker', subject: sid, headline, evidence, advice },
   ];

@@ -368,6 +368,16 @@ testCheck('ha', [
     { cluster: inUse([vm], undefined, { masterAgeS: 45 }) },
     ['blocker', /does not respond/, /last reported 45 s ago/],
   ],
+  [
+    'the advice for a stale master does not need a node that is offline',
+    {
+      cluster: {
+        ...inUse([vm], undefined, { master: 'pve3', masterAgeS: 45 }),
+        nodes: [node('pve1'), node('pve2'), node('pve3', { online: false })],
+      },
+    },
+    ['blocker', /on each node: systemctl status pve-ha-crm/],
+  ],
   ['a master without a time is unknown', { cluster: inUse([vm], undefined, { masterAgeS: undefined }) }, ['unknown', /no time/]],
   [
     'a stale LRM stops the run',
@@ -441,6 +451,11 @@ testCheck('ha', [
     'a service in error stops the run and the way out is named',
     { cluster: inUse([{ ...vm, state: 'error' }]) },
     ['blocker', /ha-manager set vm:101 --state disabled/],
+  ],
+  [
+    'a new service is described without a node',
+    { cluster: inUse([{ ...vm, state: 'queued', node: '' }]) },
+    ['blocker', /its state is queued; the requested state is started/],
   ],
   ['a service with a target is on its way', { cluster: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /moving to pve2/]],
   [
