@@ -22,7 +22,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .command('updates')
     .description('show the pending updates of every node, guest and machine, worst first')
     .argument('[name]', 'list the packages of this node, guest (name or VMID) or machine')
-    .option('--cve <id>', 'show which machines have a pending update that mentions this CVE', parseCveOption)
+    .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .option('--json', 'print the result as JSON')
     .action(async (name: string | undefined, { cve, refresh, json }: UpdatesOptions) => {
