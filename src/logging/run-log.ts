@@ -196,7 +196,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return describeHookEnd(event, state);
     case 'guests.probed':
       if (event.served !== undefined) return info(formatBaseline({ title: event.turn, probes: [], ...event.served }));
-      return info(`${event.turn}: before their ${describeInterruption(event.guests)}: ${event.guests.map(formatBaseline).join('; ')}`);
+      return info(`${event.turn}: before the ${describeInterruption(event.guests)}: ${event.guests.map(formatBaseline).join('; ')}`);
     case 'guest.leaving':
       return info(`${event.title}: ${describeGuestOperation(event)}`);
     case 'guest.arrived':
@@ -277,10 +277,10 @@ function describePause(event: Extract<RunEvent, { type: 'run.paused' }>, locatio
 
 function describeWave(
   { wave, steps, failed }: Extract<RunEvent, { type: 'steps.planned' }>,
-  { manualNode }: RunState,
+  { manualNode, rollback }: RunState,
   formatKind: (kind: string) => string,
 ): RunLogLine {
-  const name = formatWaveName(wave, manualNode === undefined ? 'upgrade' : 'maintenance');
+  const name = formatWaveName(wave, manualNode !== undefined ? 'maintenance' : rollback !== undefined ? 'rollback' : 'upgrade');
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${name}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
   return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back' && wave !== 'handover', formatKind)}`);
@@ -361,7 +361,7 @@ function describeFailedOperation(operation: GuestOperation | undefined): string 
   return operation === 'start' ? 'did not start' : 'stays';
 }
 
-function formatWaveName(wave: StepGroupId, work: 'upgrade' | 'maintenance'): string {
+function formatWaveName(wave: StepGroupId, work: 'upgrade' | 'maintenance' | 'rollback'): string {
   const node = wave.slice(wave.indexOf(':') + 1);
   if (wave.startsWith('before:')) return `${node}, before its ${work}`;
   if (wave.startsWith('after:')) return `${node}, after its ${work}`;

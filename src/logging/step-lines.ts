@@ -8,10 +8,17 @@ type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'st
 /** Formats an event as a line such as `pve2: bringing its guests back`. */
 export function describeStepEvent(event: StepEvent): string {
   const { machine, activity, needsReason } = describeStep(event.step);
-  if (event.type === 'step.started') return `${machine}: ${activity}${needsReason ? formatDetailInParentheses(event.why) : ''}`;
+  if (event.type === 'step.started') return `${machine}: ${needsReason ? addReason(activity, event.why) : activity}`;
   if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetailInParentheses(event.detail)}`;
   if (event.type === 'step.abandoned') return `${machine}: gave up ${activity} (${describePartialResult(event)})`;
+  // The administrator ends this step, usually long after the node was handed over.
+  if (event.step.endsWith('/manual') && event.detail !== undefined) return `${machine}: ${event.detail}`;
   return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
+}
+
+/** Some reasons begin by naming the activity themselves. */
+function addReason(activity: string, why: string): string {
+  return why.startsWith(activity) ? why : `${activity}${formatDetailInParentheses(why)}`;
 }
 
 export function describePartialResult(result: PartialStepResult): string {

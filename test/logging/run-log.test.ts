@@ -99,7 +99,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
         ],
       },
       'info',
-      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 already fails to respond, so the run will not wait for it to respond after its restart',
+      'pve2: before the restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 already fails to respond, so the run will not wait for it to respond after its restart',
     ],
   ],
   'plan.made': [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatRunLogLines } from '../../src/logging/run-log.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
-import { toRunState, untilReboot } from '../report/run-fixtures.ts';
+import { step, toRunState, untilReboot } from '../report/run-fixtures.ts';
 
 const state = toRunState(untilReboot);
 
@@ -16,6 +16,16 @@ const cases: readonly (readonly [event: RunEvent, ordinary: string, debug: strin
     { type: 'step.started', step: 'guests/ct 110 (dns)/upgrade', why: '1 package pending', remembered: {} },
     'ct 110 (dns): installing updates (1 package pending)',
     'guests/ct 110 (dns)/upgrade: started (1 package pending)',
+  ],
+  [
+    { type: 'step.started', step: 'guests/ct 110 (dns)/shut-down', why: 'shutting down for the rollback', remembered: {} },
+    'ct 110 (dns): shutting down for the rollback',
+    'guests/ct 110 (dns)/shut-down: started (shutting down for the rollback)',
+  ],
+  [
+    { type: 'step.done', step: 'pve/pve2/manual', how: 'found-done', tookMs: 0, detail: 'the maintenance has ended' },
+    'pve2: the maintenance has ended',
+    'pve/pve2/manual: found already done (the maintenance has ended)',
   ],
   [
     { type: 'step.started', step: 'pve/pve2/polish', why: 'a later release', remembered: {} },
@@ -56,3 +66,9 @@ for (const [event, ordinary, debug] of cases)
     assert.equal(formatRunLogLines(event, state)[0]?.text, ordinary);
     assert.equal(formatRunLogLines(event, state, true)[0]?.text, debug);
   });
+
+test('the steps of a rollback are not announced as those of an upgrade', () => {
+  const rollingBack = { ...state, rollback: { kind: 'kernel', node: 'pve2' } } as unknown as typeof state;
+  const [line] = formatRunLogLines({ type: 'steps.planned', wave: 'before:pve2', steps: [step('pve2', 'drain')] }, rollingBack);
+  assert.equal(line?.text, 'pve2, before its rollback: drain');
+});
