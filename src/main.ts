@@ -20,7 +20,7 @@ import type { Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { requesterPath } from './engine/lifecycle/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
-import { createRedactor } from './model/text/redact.ts';
+import { GrowingRedactor } from './model/text/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
 import type { ServiceInstaller } from './ports/service-installer.ts';
 import type { RunTimer } from './ports/timer.ts';
@@ -38,8 +38,8 @@ const maxNamedFileBytes = 64 * 1024 ** 2;
 const clock = createSystemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
 
-/** Removes secrets from a text. All output passes through this function, because an external tool or server may echo a secret. */
-let redactSecrets = (text: string): string => text;
+/** All output passes through this redactor, because an external tool or server may echo a secret. */
+const redactor = new GrowingRedactor();
 
 /** Records the first error in writing to stdout or stderr. Such an error does not stop a run, whose journal is on disk anyway. */
 let outputError: string | undefined;
@@ -48,8 +48,8 @@ const onOutputError = (why: string) => void (outputError ??= why);
 const environment: CliEnvironment = {
   version,
   clock,
-  out: createTerminalOutput(process.stdout, (text) => redactSecrets(text), onOutputError),
-  err: createTerminalOutput(process.stderr, (text) => redactSecrets(text), onOutputError),
+  out: createTerminalOutput(process.stdout, redactor.redact, onOutputError),
+  err: createTerminalOutput(process.stderr, redactor.redact, onOutputError),
   interactive: Boolean(process.stdin.isTTY) && Boolean(process.stdout.isTTY),
   // Since version 252, systemd tells a service which timer started it (see systemd.exec(5)).
   startedByTimer: await wasStartedByTimer(process.env, existsSync(`${stateFolder}/${requesterPath}`)),
@@ -62,7 +62,7 @@ const environment: CliEnvironment = {
     const loaded = await loadConfigFile(configFile, readTextFile);
     // At this point, only secrets written directly in the configuration are known. `loadReceivers` later adds the secrets from other
     // sources.
-    redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
+    if ('config' in loaded) redactor.add(findInlineSecrets(loaded.config));
     return loaded;
   },
   loadReceivers,
@@ -87,7 +87,7 @@ const environment: CliEnvironment = {
   ...(process.getuid?.() === 0 ? { openServiceInstaller } : {}),
   openLocalShell: async () => (await import('./adapters/shell/local-shell.ts')).createLocalShell({ clock }),
   readText: (file) => readTextFile(file, maxNamedFileBytes),
-  writeText: (file, text) => writeFile(file, redactSecrets(text)),
+  writeText: (file, text) => writeFile(file, redactor.redact(text)),
   appendText: async (file, text) =>
     appendFile(file, encodeTextInFileEncoding(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
@@ -141,13 +141,8 @@ async function loadReceivers(config: Config): Promise<NotificationReceiverSet> {
     read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
     run: readSecretFromCommand,
   });
-  const loaded = createNotificationReceiverSet(
-    secrets,
-    { http: createHttpClient(), mail: createMailClient() },
-    hostname().split('.')[0] ?? '',
-  );
-  redactSecrets = loaded.redact;
-  return loaded;
+  redactor.add(secrets.secrets);
+  return createNotificationReceiverSet(secrets, { http: createHttpClient(), mail: createMailClient() }, hostname().split('.')[0] ?? '');
 }
 
 async function openTimer(): Promise<RunTimer> {

@@ -53,7 +53,7 @@ const cases: Readonly<Record<number, UpdateCommandCase>> = {
   },
   130: {
     spec: { on: 'pve1', name: 'stuck', kind: 'lxc', memoryBytes },
-    update: `setsid sleep 1002 & trap '' TERM; seq 300000; echo waiting; sleep 1003`,
+    update: `setsid sleep 1002 & trap '' TERM; seq $((300 * 1000)); echo waiting; sleep 1003`,
     snapshot: false,
     boots: 1,
     reported: /stuck.*exceeded its time limit \(deadlines\.update\) and was stopped.*300000 \/ waiting/,

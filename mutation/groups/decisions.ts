@@ -24,6 +24,7 @@ export const decisionsGroup: AreaGroup = {
   extraTests: {
     'engine/safety/baselines': ['test/engine/safety/recovery-gate.test.ts', 'test/engine/safety/final-health-check.test.ts'],
     'engine/safety/served-resources': ['test/engine/safety/health-probes.test.ts', 'share-stays-stale-after-its-nas-has-restarted'],
+    'engine/safety/configured-checks': ['test/secrets/old-documents.test.ts'],
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],

@@ -1,10 +1,12 @@
 /** Saves a rehearsal as a scenario file for `--scenario`, with the cluster copy, the injected faults and the outcome. */
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
+import { convertPrivateSettings, type PrivateSettingConverters } from '../../src/config/public-config.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import type { SkippedMachine } from '../../src/model/plan/plan.ts';
 import type { RehearsalOutcome } from '../../src/model/run/rehearsal.ts';
+import { findShellProgram, getUrlAddress, hashText, toPublicArgv } from '../../src/model/secrets/public-form.ts';
 import type { RequestedFault } from './fail-option.ts';
 import type { ScenarioExpectations, Scenario } from '../scenario/scenario.ts';
 import { serializeWorldSpec } from '../scenario/yaml/serialize-world.ts';
@@ -22,6 +24,15 @@ export interface RehearsalToSave {
 /** These settings either have no effect in a simulation or depend on the current time. */
 const omittedConfigKeys: readonly (keyof Config)[] = ['ssh_user', 'ssh_keys', 'keep_runs', 'keep_days', 'windows', 'time_zone'];
 
+/** The file is meant to be passed on, so it holds no argument and no query. What replaces them must still be a valid setting. */
+const publicSettings: PrivateSettingConverters = {
+  // A simulated server loads its certificate only when systemd reloads it.
+  argv: (argv, key) => (key === 'reload' ? ['systemctl', 'reload', 'server'] : key === 'test' ? undefined : toPublicArgv(argv)),
+  // The hash keeps different commands apart, because guests with the same command share the result of its first trial.
+  shellCode: (code) => (code.trim() === findShellProgram(code) ? code : `${findShellProgram(code)} ${hashText(code).slice(0, 8)}`),
+  url: getUrlAddress,
+};
+
 export function formatRehearsalAsScenario({ scenario, config, requestedFaults, end, takenAtMs, missing }: RehearsalToSave): string {
   const cluster = scenario.world.name ?? scenario.ownNode;
   const takenAt = new Date(takenAtMs).toISOString().slice(0, 16).replace('T', ' ');
@@ -36,6 +47,7 @@ export function formatRehearsalAsScenario({ scenario, config, requestedFaults, e
   const selections = Object.entries(scenario.selections ?? {}).flatMap(([stage, { patched, skipped }]) =>
     patched.length + skipped.length === 0 ? [] : [[stage, { patched, skipped: skipped.map(omitPrivateReason) }] as const],
   );
+  const settings = getNonDefaultConfig(omitScheduleWindows(scenario.schedule === undefined ? config : configSchema.parse(scenario.config)));
   const file = {
     intent: `The rehearsal of ${cluster} must end as it did when it was saved`,
     world: 'empty',
@@ -44,7 +56,7 @@ export function formatRehearsalAsScenario({ scenario, config, requestedFaults, e
     ...omitUndefined({ targets: scenario.targets, schedule: scenario.schedule }),
     ...(selections.length === 0 ? {} : { selections: Object.fromEntries(selections) }),
     ...serializeWorldSpec(scenario.world),
-    config: getNonDefaultConfig(omitScheduleWindows(scenario.schedule === undefined ? config : configSchema.parse(scenario.config))),
+    config: convertPrivateSettings(settings, '', publicSettings),
     do: requestedFaults.map((requested) => requested.written),
     expect: buildExpectations(end),
   };

@@ -1,4 +1,5 @@
 /** The log of simulated events. Golden logs print it, scenario triggers wait on it, and invariants check it. */
+import { findShellProgram } from '../../src/model/secrets/public-form.ts';
 import { pluralize } from '../../src/model/text/format.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 import type { GuestStopCause } from '../guests/stop-causes.ts';
@@ -387,7 +388,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
     case 'machine':
       return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'update-command':
-      return { subject: event.machine, text: `runs its update command: ${event.command}`, isPrinted: true };
+      // A rehearsal prints this line, and the arguments may be secret.
+      return { subject: event.machine, text: `runs its update command: ${findShellProgram(event.command)}`, isPrinted: true };
     case 'update-command.upgraded': {
       const installed = event.installed.map(({ name, to }) => `${name} ${to}`).join(', ');
       return { subject: event.machine, text: `its update command has installed ${installed || 'no package'}`, isPrinted: true };

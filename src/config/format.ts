@@ -1,8 +1,9 @@
 /** Formats the effective configuration: as YAML, as a list of changed settings, or as a short summary. */
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
+import { planUpdateCommand } from '../model/plan/update-command.ts';
+import { describeArgv, describeUrl } from '../model/secrets/public-form.ts';
 import { pluralize } from '../model/text/format.ts';
-import { redactCommandFields } from '../model/text/redact.ts';
 import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { formatScheduledStart, parseSchedule } from '../model/time/schedule.ts';
 import { listConfigKeys, isYamlMapping, getValueAtPath } from './schema-keys.ts';
@@ -10,6 +11,7 @@ import { listUnifiControllers, listConfiguredMachines } from './machine-settings
 import { findGuestConfigByVmid, listSelectingKeys, parseExclusion } from './guest-patching.ts';
 import { configSchema, type Config } from './schema.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { convertPrivateSettings, type PrivateSettingConverters } from './public-config.ts';
 import { listNodesWithout } from './node-settings.ts';
 
 interface Setting {
@@ -28,10 +30,10 @@ function listSettings(config: Config): readonly Setting[] {
 
 /**
  * Formats the settings as valid YAML. Each setting gets a trailing comment: `# default: VALUE` if it was changed, and `# default`
- * otherwise. What looks like a secret in a command is hidden.
+ * otherwise. Commands and URLs are complete, so the text must not be stored or sent.
  */
 export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): string {
-  const all = listSettings(redactCommandFields(config));
+  const all = listSettings(config);
   const shown = all.filter(({ isChanged }) => isChanged || which === 'all');
   const lines = shown.flatMap(({ path, value, defaultValue, isChanged }, at) => {
     const [key = '', group] = [...path].reverse();
@@ -57,6 +59,12 @@ export function formatInlineYaml(value: unknown): string {
 
 const maxValueLength = 80;
 
+const publicDescriptions: PrivateSettingConverters = {
+  argv: (argv) => describeArgv(argv),
+  shellCode: (code) => planUpdateCommand(code).summary,
+  url: describeUrl,
+};
+
 /**
  * Returns one short line per setting that differs from its default, such as `reboot: always`. Receivers and hooks show only their name and
  * kind, because the rest may be secret.
@@ -70,9 +78,10 @@ export function listChangedSettings(config: Config): readonly string[] {
     });
 }
 
-function formatWithoutSecrets([key]: readonly string[], value: unknown, { receivers, hooks }: Config): string {
+function formatWithoutSecrets(path: readonly string[], value: unknown, { receivers, hooks }: Config): string {
+  const [key] = path;
   if (key === 'receivers') return formatReceivers(receivers);
-  if (key !== 'hooks') return formatInlineYaml(redactCommandFields(value));
+  if (key !== 'hooks') return formatInlineYaml(convertPrivateSettings(value, path.at(-1) ?? '', publicDescriptions));
   return Object.entries(hooks)
     .map(([name, hook]) => `${name} (${hook.for})`)
     .join(', ');

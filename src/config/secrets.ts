@@ -10,6 +10,8 @@ import type {
   CredentialsByConfigKey,
 } from '../model/network/credentials.ts';
 import type { NotificationReceiver } from '../model/notifications/receiver.ts';
+import { createArgvMask, listPrivateWords } from '../model/secrets/echoed-arguments.ts';
+import { toPublicArgv } from '../model/secrets/public-form.ts';
 import { secretPatterns } from '../model/text/redact.ts';
 import { findTextEncodingProblem } from '../model/text/encoding.ts';
 import type { NginxProxyManagerConfig } from './sections/certificates.ts';
@@ -176,18 +178,23 @@ async function readAuthorization(settings: PrometheusConfig | undefined, reader:
   return reader.result<AuthorizationHeaderCredentials>({ ...omitUndefined({ authorization }), ...trustOption });
 }
 
-/** Finds strings that look like secrets but are written directly in a webhook's configuration, so that they can be redacted. */
+/** Finds strings that look like secrets but are written directly in a receiver's configuration, so that they can be redacted. */
 export function findInlineSecrets(config: Pick<Config, 'receivers'>): readonly string[] {
   return Object.values(config.receivers).flatMap((receiver) => {
-    if (receiver.kind !== 'webhook') return [];
+    if (receiver.kind !== 'webhook') return 'server' in receiver ? listQuerySecrets(receiver.server) : [];
     const headers = Object.entries(receiver.headers).flatMap(([name, value]) => {
       if (typeof value !== 'string' || !/auth|token|key|secret|passw|cookie/i.test(name)) return [];
       return listSecretVariants(value.replace(/^(Bearer|Basic) +/i, ''));
     });
-    const url = typeof receiver.url === 'string' ? listSecretVariants(receiver.url).slice(2) : [];
+    const url = typeof receiver.url === 'string' ? [...listSecretVariants(receiver.url).slice(2), ...listQuerySecrets(receiver.url)] : [];
     const template = secretPatterns.flatMap((shape) => receiver.template?.match(shape) ?? []).filter((text) => !text.startsWith('{{'));
     return [...headers, ...url, ...template.flatMap(listSecretVariants)];
   });
+}
+
+/** These secrets are removed from all output, so short values such as `v=2024` are left out. */
+function listQuerySecrets(url: string): readonly string[] {
+  return listPrivateWords([...new URL(url).searchParams].map(([name, value]) => value || name)).filter(({ length }) => length >= 8);
 }
 
 async function readReceiver(name: string, config: ReceiverConfig, reader: SecretReader) {
@@ -283,10 +290,11 @@ async function findSecret(source: SecretSource, access: SecretSourceReader): Pro
   }
   if (source.file !== undefined) return readSecretFile(source.file, access);
   if (source.command !== undefined) {
-    const [program = ''] = source.command;
+    const [program] = toPublicArgv(source.command);
+    const maskArguments = createArgvMask(source.command);
     return access.run(source.command).then(
       (text) => validateSecret(text, `the output of ${program}`),
-      (error: Error) => ({ missing: `${program} failed: ${error.message}` }),
+      (error: Error) => ({ missing: `${program} failed: ${maskArguments(error.message)}` }),
     );
   }
   return readCredential(source.credential ?? '', access);

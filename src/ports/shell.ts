@@ -26,6 +26,8 @@ export type Argv = readonly [program: string, ...rest: string[]];
 
 export interface ShellCommand {
   readonly argv: Argv;
+  /** The log shows this instead of `argv`, if that may contain secrets. */
+  readonly publicArgv?: Argv;
   /** The input is never logged, so it may contain secrets. */
   readonly stdin?: string;
   readonly deadlineMs: number;

@@ -375,12 +375,18 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   async function serveFullReport(run: string, data: WebUiViewData): Promise<WebUiResponse | undefined> {
     const shown = data.stored.run;
     const activeRun = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
-    const storedReport = activeRun === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
+    const storedReport = activeRun === undefined ? await readStoredReport(run) : undefined;
     const isExecuting = activeRun !== undefined && isRunActive(activeRun.state, data);
     const body = storedReport ?? (await renderReportFromJournal(run, activeRun?.earlierRuns ?? [], isExecuting));
     // The HTML report has inline styles and no scripts, so it needs its own content security policy.
     const policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     return body === undefined ? undefined : buildHtmlResponse(200, addBackLink(body), { 'content-security-policy': policy });
+  }
+
+  /** The report of an earlier release may quote whole commands and checks. */
+  async function readStoredReport(run: string): Promise<string | undefined> {
+    const html = await store.read(`runs/${run}/report.html`);
+    return html === undefined ? undefined : ((await readJournal(run))?.mask.maskHtml(html) ?? html);
   }
 
   /** Renders the report from the journal, for a run that is still active or that an older release left without an HTML report. */

@@ -103,6 +103,6 @@ test('does not run the masked command of a hook that has been removed, and says 
   program.config = buildConfig({});
   await program.runs();
   assert.deepEqual(listHookCommands(program), [leave, join]);
-  assert.match(program.log, /hook pool after pve2 cannot be run \(it is no longer configured, and its secrets were not stored\)/);
+  assert.match(program.log, /hook pool after pve2 cannot be run \(it is no longer configured, and its arguments were not stored\)/);
   assert.match(program.log, /run finished/);
 });

@@ -41,14 +41,14 @@ test('keeps ping URLs out of the log, the plan, the report and the bundle', asyn
   assert.deepEqual(leaking, []);
 });
 
-test('masks a secret among the arguments of a hook in JSON, the configuration and the debug log', async () => {
+test('masks a secret among the arguments of a hook in JSON and the debug log', async () => {
   const cluster = await createCluster();
   cluster.config = 'hooks: { a: { for: nodes, after: [/bin/ping-it, token=hunter2, --password, hunter2, --quiet] } }';
   const shown: Record<string, string> = {};
   const show = async (...commands: readonly string[]) => {
     for (const command of commands) shown[command] = (await cluster.calls(command.split(' '))).out;
   };
-  await show('plan', 'plan --json', 'config show', 'config show --all', 'config show --json');
+  await show('plan', 'plan --json');
   cluster.written.set('plan.json', shown['plan --json'] ?? '');
   assert.equal((await cluster.calls(['plan', 'diff', 'plan.json', 'now', '--json'])).out, '[]\n');
   assert.equal(await cluster.runs(), 4);
@@ -56,7 +56,7 @@ test('masks a secret among the arguments of a hook in JSON, the configuration an
   shown['debug log'] = cluster.log;
   shown['report.json'] = [...cluster.disk.files].find(([path]) => path.endsWith('/report.json'))?.[1] ?? '';
   assert.deepEqual(
-    Object.entries(shown).flatMap(([name, text]) => (text.includes('hunter2') || !text.includes('token=[secret]') ? [name] : [])),
+    Object.entries(shown).flatMap(([name, text]) => (text.includes('hunter2') || !text.includes('/bin/ping-it') ? [name] : [])),
     [],
   );
   assert.ok(cluster.commands.some(({ command }) => command.argv.includes('token=hunter2')));

@@ -30,7 +30,7 @@ function upgradeRecipe(context: TestContext, name: string): void {
 
 test('recipes reach a container, a VM and another machine, after a rehearsal that changes nothing', async () => {
   const program = await approvePlan(world, config);
-  assert.match((await program.calls(['plan'])).out, /recipe:docker-compose '\/opt\/my app'/);
+  assert.match((await program.calls(['plan'])).out, /recipe:docker-compose … sha256:[0-9a-f]{8}/);
   assert.match((await program.calls(['rehearse'])).out, /A run would finish/);
   assert.deepEqual(listUpdateCommands(program), []);
   assert.equal(await runTimer(program), Exit.ok, program.log);

@@ -19,7 +19,7 @@ import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSource
 import type { Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
-import { createRedactor } from '../../src/model/text/redact.ts';
+import { GrowingRedactor } from '../../src/model/text/redact.ts';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
 import type { Mailer } from '../../src/ports/mail.ts';
 import type { Ports } from '../../src/ports/ports.ts';
@@ -298,16 +298,12 @@ export class SimulatedProgram {
     page = unusedPageHooks,
   ): Promise<ExitCode> {
     const { clock } = ports;
-    let secretsOut = createRedactor([]);
+    const redactor = new GrowingRedactor();
     const reporting = () => {
       const post = { http: ports.http, mail: this.#setting.mail ?? noMail };
-      const made = createNotificationReceiverSet(
-        { ...this.#read, secrets: this.forgetful ? [] : this.#read.secrets },
-        post,
-        this.#setting.ownNode,
-      );
-      secretsOut = made.redact;
-      return made;
+      const secrets = this.forgetful ? [] : this.#read.secrets;
+      redactor.add(secrets);
+      return createNotificationReceiverSet({ ...this.#read, secrets }, post, this.#setting.ownNode);
     };
     const connect = (globals: GlobalCliOptions, config: Config): CliActions => {
       const { receivers, logins, redact, deliver, host, problems } = reporting();
@@ -359,23 +355,15 @@ export class SimulatedProgram {
     const environment: CliEnvironment = {
       version: '0.1.0',
       clock,
-      out: createTerminalOutput(
-        stream(to.out),
-        (text) => secretsOut(text),
-        () => undefined,
-      ),
-      err: createTerminalOutput(
-        stream(to.err),
-        (text) => secretsOut(text),
-        () => undefined,
-      ),
+      out: createTerminalOutput(stream(to.out), redactor.redact, () => undefined),
+      err: createTerminalOutput(stream(to.err), redactor.redact, () => undefined),
       interactive: person !== undefined,
       startedByTimer: this.startedByTimer,
       prompt: () => Promise.resolve(undefined),
       onInterrupt: () => () => undefined,
       readConfig: () => {
         const loaded = parseConfigText(this.#config, configFile);
-        secretsOut = createRedactor('config' in loaded && !this.forgetful ? findInlineSecrets(loaded.config) : []);
+        if ('config' in loaded && !this.forgetful) redactor.add(findInlineSecrets(loaded.config));
         return Promise.resolve(loaded);
       },
       loadReceivers: () => Promise.resolve(reporting()),
@@ -385,7 +373,7 @@ export class SimulatedProgram {
       openLocalShell: () => Promise.reject(new Error('no local shell in this test')),
       readText: (file) => Promise.resolve(this.written.get(file)?.toString() ?? this.#config),
       appendText: (_file, text) => Promise.resolve(void (this.#config += text)),
-      writeText: (file, text) => Promise.resolve(void this.written.set(file, secretsOut(text))),
+      writeText: (file, text) => Promise.resolve(void this.written.set(file, redactor.redact(text))),
       writeBytes: (file, bytes) => Promise.resolve(void this.written.set(file, bytes)),
       demo: () => Promise.reject(new Error('no demo here')),
       ...person,

@@ -141,7 +141,10 @@ test('an acceptance admits the changes that were shown, and no others', () => {
 
 test('commands that look alike in the pause have different ids', () => {
   assert.notEqual(getPauseId(machine(), machine({ steps: [command('a')] })), getPauseId(machine(), machine({ steps: [command('b')] })));
-  const [one, other] = ['first1', 'other2'].map((token) => hooks({ before: ['/bin/out', `--token=${token}`] })) as [Plan, Plan];
+  const [one, other] = ['01234567aa', '01234567bb'].map((beforeSha256) => hooks({ before: ['/bin/out', '[secret]'], beforeSha256 })) as [
+    Plan,
+    Plan,
+  ];
   assert.equal(decide(node(), one).widenings[0]?.what, decide(node(), other).widenings[0]?.what);
   assert.notEqual(getPauseId(node(), one), getPauseId(node(), other));
 });

@@ -22,8 +22,8 @@ function findRunningJob({ processes }: SimNode): string | undefined {
   return [...processes].find(({ argv }) => argv[0] === supervisorName)?.argv[1];
 }
 
-function startUpdateJob({ world, node, argv }: SimProcess): number {
-  const [, , , , job = '', timeoutS = '', , code = '', aptPreferences = '', script = ''] = argv;
+function startUpdateJob({ world, node, argv, stdin: code }: SimProcess): number {
+  const [, , , , job = '', timeoutS = '', , aptPreferences = '', script = ''] = argv;
   if (node.files.has(`${job}/log`) || findRunningJob(node) !== undefined) return 0;
   const command = describeCommand(job, code, script);
   world.log.recordCommand({ action: 'update-command', machine: node.name });

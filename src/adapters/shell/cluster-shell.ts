@@ -20,14 +20,15 @@ export function createClusterShell({ local, ssh, guests, machineSsh = guests, cl
     if (sshTarget !== undefined) return machineSsh;
     return through !== undefined ? limitedGuests : isOwn ? limitedLocal : ssh;
   };
-  const logResult = (host: Host, { argv }: ShellCommand, { tookMs, exitCode }: CommandResult): void =>
-    onCommand({ host: host.name, argv, tookMs, outcome: { kind: 'answered', exitCode } });
+  const logResult = (host: Host, { argv, publicArgv }: ShellCommand, { tookMs, exitCode }: CommandResult): void =>
+    onCommand({ host: host.name, argv: publicArgv ?? argv, tookMs, outcome: { kind: 'answered', exitCode } });
   const logFailures = async <T>(host: Host, commands: readonly ShellCommand[], action: (shell: Shell) => Promise<T>): Promise<T> => {
     const started = clock.elapsed();
     try {
       return await action(chooseShell(host));
     } catch (error) {
-      const [argv, why] = error instanceof ShellError ? [error.argv, error.kind] : [commands[0]?.argv, 'bug' as const];
+      const [failedArgv, why] = error instanceof ShellError ? [error.argv, error.kind] : [commands[0]?.argv, 'bug' as const];
+      const argv = commands.find(({ publicArgv }) => publicArgv !== undefined)?.publicArgv ?? failedArgv;
       if (argv !== undefined) onCommand({ host: host.name, argv, tookMs: clock.elapsed() - started, outcome: { kind: 'failed', why } });
       throw error;
     }

@@ -5,6 +5,7 @@ import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
+import { maskOldDocument } from '../../model/secrets/old-documents.ts';
 import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
@@ -171,5 +172,5 @@ function parsePlanFile(text: string): Plan | undefined {
     return undefined;
   }
   const parsed = z.looseObject({ plan: comparablePlanSchema }).safeParse(document);
-  return parsed.success ? (parsed.data.plan as unknown as Plan) : undefined;
+  return parsed.success ? maskOldDocument(parsed.data.plan as unknown as Plan, text) : undefined;
 }

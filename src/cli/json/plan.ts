@@ -195,9 +195,9 @@ const replacedRun = object<NonNullable<Plan['replaces']>>({
 
 const plannedHook = object<Item<Plan['hooks']>>({
   name: [text, "The hook's name in the configuration."],
-  before: [optional(texts), 'The command that runs before each subject.'],
-  after: [optional(texts), 'The command that runs after each subject.'],
-  beforeSha256: [optional(text), 'The SHA-256 of the real `before` command, if secrets are masked in it.'],
+  before: [optional(texts), 'The program that runs before each subject, and `[secret]` in place of any arguments.'],
+  after: [optional(texts), 'The same for the program that runs after each subject.'],
+  beforeSha256: [optional(text), 'The SHA-256 of the real `before` command, if it has arguments.'],
   afterSha256: [optional(text), 'The same for `after`.'],
   subjects: [texts, 'The machines for which it runs.'],
 });

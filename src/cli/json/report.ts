@@ -212,7 +212,7 @@ const hookExecution = object<HookExecution>({
   hook: [text, "The hook's name in the configuration."],
   phase: [oneOf('before', 'after'), 'Which of its commands ran.'],
   subject: [hookSubject, 'What it ran for.'],
-  command: [texts, 'The command, without what looks like a secret.'],
+  command: [texts, 'The program, and `[secret]` in place of any arguments.'],
   timeoutMs: [number, 'Its time limit.'],
   outcome: [optional(oneOf('success', 'nothing-to-do', 'failed', 'paused', 'cancelled')), 'The outcome that an `after` command was told.'],
   number: [number, 'Its position among the hook commands of the run.'],

@@ -3,7 +3,7 @@
  * `/run`, where a later process finds it if proxroll is killed.
  */
 import { maxHookOutputBytes, type HookCompletion, type HookResult } from '../../model/run/hook.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets, type Redact } from '../../model/text/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../core/command.ts';
@@ -82,8 +82,12 @@ const maxLineLength = 300;
 /** Prints the result file, an empty line, and the end of the output. It prints nothing if the command has not run since the last boot. */
 export const readHookFilesScript = '[ ! -e "$1.result" ] || { head -c 4000 "$1.result" && echo && tail -c "$2" "$1.log"; }';
 
-/** Reads how a command ended. The answer is only meaningful once its unit has ended. */
-export function hookCompletionQuery(unit: string): Query<HookCompletion> {
+/**
+ * Reads how a command ended. The answer is only meaningful once its unit has ended.
+ *
+ * @param maskArguments - Gets the output before its lines are shortened, because half of an argument would not be recognised.
+ */
+export function hookCompletionQuery(unit: string, maskArguments: Redact = (text) => text): Query<HookCompletion> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', readHookFilesScript, 'hook-result', getFilePrefix(unit), `${maxOutputTailBytes}`),
     (text) => {
@@ -91,7 +95,11 @@ export function hookCompletionQuery(unit: string): Query<HookCompletion> {
       const end = lines.includes('') ? lines.indexOf('') : lines.length;
       const facts = lines.slice(0, end);
       const leftovers = facts.filter((line) => line.startsWith('left ')).map((line) => toSingleLine(line.slice('left '.length), 50));
-      return { result: parseResult(facts), output: parseOutputTail(lines.slice(end + 1).join('\n')), leftovers: [...new Set(leftovers)] };
+      return {
+        result: parseResult(facts),
+        output: parseOutputTail(lines.slice(end + 1).join('\n'), maskArguments),
+        leftovers: [...new Set(leftovers)],
+      };
     },
   );
 }
@@ -108,9 +116,9 @@ function parseResult(facts: readonly string[]): HookResult {
 }
 
 /** If the output was cut, its incomplete first line is dropped, because a partial secret would not be recognised. */
-function parseOutputTail(text: string): readonly string[] {
+function parseOutputTail(text: string, maskArguments: Redact): readonly string[] {
   const wholeLines = Buffer.byteLength(text) < maxOutputTailBytes ? text : text.replace(/^[^\n]*/, '');
-  return redactLikelySecrets(wholeLines)
+  return redactLikelySecrets(maskArguments(wholeLines))
     .split('\n')
     .map((line) => toSingleLine(line, maxLineLength))
     .filter((line) => line !== '')

@@ -4,10 +4,14 @@
  */
 import type { Argv } from '../../ports/shell.ts';
 
-/** Returns a command that runs `argv` in its own unit and forwards its input, output and exit code. */
+/**
+ * Returns a command that runs `argv` in its own unit and forwards its input, output and exit code. The unit has a fixed description, because
+ * systemd would otherwise write the whole command line to the system log.
+ */
 export function wrapToRunOutsideSandbox(argv: Argv, timeoutS: number): Argv {
   const escaped = argv.map(escapeDollarSignsForSystemd);
-  return ['systemd-run', '--pipe', '--wait', '--quiet', '--collect', `--property=RuntimeMaxSec=${timeoutS}`, '--', ...escaped];
+  const options = ['--pipe', '--wait', '--quiet', '--collect', '--description=proxroll', `--property=RuntimeMaxSec=${timeoutS}`];
+  return ['systemd-run', ...options, '--', ...escaped];
 }
 
 /**

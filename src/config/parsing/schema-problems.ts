@@ -1,5 +1,7 @@
 /** Turns zod's validation issues into plain messages that say what to write instead. */
 import type { z } from 'zod';
+import { findShellProgram } from '../../model/secrets/public-form.ts';
+import { isCommandKey } from '../public-config.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { findClosestMatch } from './did-you-mean.ts';
 import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
@@ -141,7 +143,8 @@ function formatSelectorListHint(path: readonly string[], value: unknown): string
 /** The values of these receiver keys may be quoted in messages, because nobody puts a secret there by mistake. */
 const nonSecretReceiverKeyPattern = /^receivers\.[^.]+\.(kind|severity|about|method|(smtp\.)?(port|tls))(\.|$)/;
 
-function mayBeSecret(path: readonly string[]): boolean {
+function mayBeSecret(path: readonly string[], value: unknown): boolean {
+  if (path.some(isCommandKey) && typeof value === 'string' && value.trim() !== '' && findShellProgram(value) !== value.trim()) return true;
   if (path[0] === 'receivers') return !nonSecretReceiverKeyPattern.test(path.join('.'));
   return ['login', 'password', 'token'].some((key) => path.includes(key, 1)) || (path[0] === 'machines' && path[2] === 'key');
 }
@@ -160,7 +163,7 @@ function describeWrongValue(issue: z.core.$ZodIssue, path: readonly string[], va
   if (issue.code === 'too_small' && issue.origin === 'array') return requirement;
   // The requirement text may end with a suggested fix (": write ..."). The rejected value is inserted before the suggestion.
   const [requirementText = '', ...correction] = requirement.split(/(?=: write )/);
-  return `${requirementText}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${correction.join('')}${formatAdvice(issue, path, value, config)}`;
+  return `${requirementText}${mayBeSecret(path, value) ? '' : `, not ${quoteValue(value)}`}${correction.join('')}${formatAdvice(issue, path, value, config)}`;
 }
 
 /** Describes what a valid value looks like, such as `must be one of auto, always`. The caller puts the key's name in front. */
@@ -222,8 +225,8 @@ function quoteValue(value: unknown): string {
   if (typeof value === 'object') return 'settings in { }';
   if (typeof value === 'number' || typeof value === 'boolean') return String(value);
   if (typeof value !== 'string') return 'something else';
-  // The password in a value such as `admin:PASSWORD@192.0.2.5` is hidden as well.
-  const text = redactLikelySecrets(value).replace(/(?<=^[^\s:/@]+:)[^\s/@]+(?=@)/, '[secret]');
+  // A query is hidden as well, and so is the password in a value such as `admin:PASSWORD@192.0.2.5`.
+  const text = redactLikelySecrets(value.replace(/(?<=.\?).+/s, '…')).replace(/(?<=^[^\s:/@]+:)[^\s/@]+(?=@)/, '[secret]');
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 

@@ -108,6 +108,9 @@ const severalWordsPattern = /^[^/]*\s|\s[-/]|\s[^/]*$/;
  */
 const ambiguousPathPattern = /^\/\S+\s+[^\s/-][^\s/]*\/.*\s/;
 
+/** No message quotes the command, because the errors of the configuration also reach the log and the web UI. */
+const shellCommandHint = 'must be one program with its arguments; for a shell command write [sh, -c, "COMMAND"]';
+
 /** Accepts a list of arguments, or a single command line that needs no shell. */
 export const commandArgvSchema = z
   .union([z.string(), z.array(z.string())], { error: 'must be a program and its arguments, such as [systemctl, reload, nginx]' })
@@ -119,23 +122,19 @@ export const commandArgvSchema = z
     const words = isText && items.length === 1 ? splitCommandLine(first.trim()) : items;
     const reject = (message: string) => addIssue({ code: 'custom', message, params: zodParamsForVerbatimMessage });
     const needsShell = /^~\/|\$/.test(words?.[0] ?? '') || items.some((word) => word === '&&' || word === '||');
-    if (words === undefined || needsShell) reject(formatShellCommandHint(items.join(' ')));
+    if (words === undefined || needsShell) reject(shellCommandHint);
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))
       reject(`must be a program and its arguments; to run nothing, write ['true']`);
     else if (isText && items.length === 1 && ambiguousPathPattern.test(first))
-      reject(`must be a list of words, because it is unclear which spaces belong to the path of the program: [${words.join(', ')}]`);
+      reject('must be a list of words, because it is unclear which spaces belong to the path of the program: [PROGRAM, ARGUMENT]');
     else if (isText && items.length > 1) {
       const all = items.map((text) => splitCommandLine(text.trim()) ?? []);
       const isSingleCommand = all.slice(1).every(({ length }) => length === 1);
-      reject(isSingleCommand ? `must be a list of words: [${all.flat().join(', ')}]` : formatShellCommandHint(items.join(' && ')));
+      reject(isSingleCommand ? 'must be a list of words, such as [systemctl, reload, nginx]' : shellCommandHint);
     } else if (words.length === 0 || words.includes(''))
       reject('must be a program and its arguments, with no empty items, such as: [systemctl, reload, nginx]');
     return words ?? [];
   });
-
-function formatShellCommandHint(text: string): string {
-  return `must be one program with its arguments; for a shell command write [sh, -c, ${JSON.stringify(text)}]`;
-}
 
 const macGroupings: readonly (readonly [groups: number, digits: RegExp])[] = [
   [6, /^[0-9a-f]{1,2}$/],

@@ -1,5 +1,6 @@
 /** Executes one command of a hook on the local node, and journals its start and its result. */
 import { CommandFailedError, runCommandOrThrow } from '../../clients/core/command.ts';
+import { runConfiguredCommand } from '../../clients/core/configured-command.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { hookCompletionQuery, hookUnitGraceMs, removeHookFilesCommand, startHookUnitCommand } from '../../clients/linux/hook-unit.ts';
 import { unitStateQuery } from '../../clients/linux/systemd.ts';
@@ -14,6 +15,7 @@ import {
   type HookExecution,
 } from '../../model/run/hook.ts';
 import { PauseError } from '../../model/run/pause.ts';
+import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';
 import { formatList } from '../../model/text/format.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
@@ -55,7 +57,7 @@ export async function executeHookCommand(call: HookCall, context: RunContext): P
   await context.record({ type: 'hook.started', ...call });
   const execution = findLastHookExecution(call, context);
   if (execution === undefined) throw new Error('the journaled hook is missing from the run state');
-  // The journal has the command without its secrets.
+  // The journal has the command without its arguments.
   await retryLocalCommand(call, context, () => startUnit({ ...execution, command: call.command }, context));
   return waitForHookExecution(execution, context);
 }
@@ -65,7 +67,7 @@ async function startUnit(execution: HookExecution, context: RunContext): Promise
   const hostShell = getLocalShell(context);
   const unit = hookUnitName(run, execution.number);
   const command = startHookUnitCommand({ ...execution, unit, environment: { ...buildHookEnvironment(execution), PROXROLL_RUN: run } });
-  const result = await hostShell.shell.run(hostShell.host, command);
+  const result = await runConfiguredCommand(hostShell, command, execution.command);
   // `systemd-run` also fails if the unit already exists, which happens when an earlier attempt started it but its response was lost. That
   // case is not an error.
   if (result.exitCode !== 0 && (await runQuery(hostShell, unitStateQuery(unit))).kind === 'absent')
@@ -91,7 +93,9 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
   };
   const timeoutMs = execution.timeoutMs + 2 * hookUnitGraceMs;
   await waitUntil({ purpose: 'completion', timeoutMs, pollMs, maxPollMs: defaultMaxPollMs, createStopError, poll }, context);
-  const completion = await retryLocalCommand(execution, context, () => runQuery(hostShell, hookCompletionQuery(unit)));
+  const { before = [], after = [] } = context.runtime.config.hooks[execution.hook] ?? {};
+  const query = hookCompletionQuery(unit, createArgvMask(before, after));
+  const completion = await retryLocalCommand(execution, context, () => runQuery(hostShell, query));
   await context.record({ type: 'hook.ended', number: execution.number, ...completion });
   if (completion.leftovers.length > 0)
     await context.record({

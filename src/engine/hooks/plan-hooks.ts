@@ -11,7 +11,7 @@ import { maskPlannedHook } from '../../model/run/hook-secrets.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { PlannedMachine, Runtime } from '../runtime.ts';
 
-type HookSettings = Pick<Runtime, 'config' | 'redact'>;
+type HookSettings = Pick<Runtime, 'config'>;
 
 export function listPlannedHooks(plan: Plan, cluster: ClusterState, runtime: HookSettings): readonly PlannedHook[] {
   const steps = [...plan.nodePlans, ...(plan.machines ?? [])].flatMap((turn): readonly Step[] => turn.steps);
@@ -26,7 +26,7 @@ export function listHooksOfSteps(
   steps: readonly Step[],
   plan: Plan,
   cluster: ClusterState,
-  { config, redact }: HookSettings,
+  { config }: HookSettings,
   includes: (subject: HookSubject) => boolean = () => true,
 ): readonly PlannedHook[] {
   const hooks = Object.entries(config.hooks);
@@ -37,7 +37,7 @@ export function listHooksOfSteps(
     const { before, after } = settings;
     const titles = new Set(all.filter((subject) => doesHookApply(settings, subject)).map(({ title }) => title));
     const subjects = [...titles].sort(compareNamesNaturally);
-    return subjects.length === 0 ? [] : [maskPlannedHook({ name, ...omitUndefined({ before, after }), subjects }, redact)];
+    return subjects.length === 0 ? [] : [maskPlannedHook({ name, ...omitUndefined({ before, after }), subjects })];
   });
 }
 

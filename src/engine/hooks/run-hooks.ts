@@ -220,12 +220,12 @@ function isJournaled(call: HookCall, context: RunContext): boolean {
   return findJournaled(call, context)?.subject.turn === call.subject.turn;
 }
 
-/** @throws PauseError if the journal's copy of a command lacks a secret, because the program would get the placeholder instead. */
+/** @throws PauseError if the journal's copy of a command lacks its arguments, because the program would get the placeholder instead. */
 function assertCommandComplete(call: HookCall): void {
   if (!isHookCommandMasked(call.command)) return;
   throw new PauseError('hook.failed', {
     headline: `${formatHookTitle(call)} cannot be run`,
-    evidence: 'it is no longer configured, and its secrets were not stored',
+    evidence: 'it is no longer configured, and its arguments were not stored',
     advice: '',
   });
 }

@@ -9,6 +9,7 @@ import { FileTooLargeError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { OldDocumentMask } from '../../model/secrets/old-documents.ts';
 import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
 
@@ -108,6 +109,8 @@ export interface ParsedJournal {
   readonly lastHash: string;
   /** The length of an incomplete last line, or 0 if there is none. */
   readonly tornBytes: number;
+  /** Knows the commands and queries that an earlier release has stored in this journal. They are masked in `state` and `entries`. */
+  readonly mask: OldDocumentMask;
 }
 
 export function parseJournal(run: string, text: string): ParsedJournal {
@@ -117,13 +120,14 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   let state = cached?.state;
   const reduce = createJournalReducer(state);
   let lastHash = cached?.lastHash ?? '';
+  const mask = cached?.mask ?? new OldDocumentMask();
   for (const line of text
     .slice(cached?.text.length ?? 0, end)
     .split('\n')
     .slice(0, -1)) {
     const index = entries.length;
     try {
-      const entry = parseLine(index, line, lastHash);
+      const entry = mask.maskDocument(parseLine(index, line, lastHash), line);
       state = reduce(entry);
       entries.push(entry);
     } catch (error) {
@@ -133,8 +137,8 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     lastHash = hashLine(line);
   }
   if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
-  lastRead = { run, text: text.slice(0, end), state, entries, lastHash };
-  return { state, entries, lastHash, tornBytes: text.length - end };
+  lastRead = { run, text: text.slice(0, end), state, entries, lastHash, mask };
+  return { state, entries, lastHash, mask, tornBytes: text.length - end };
 }
 
 /** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */

@@ -5,6 +5,7 @@ import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
+import { maskOldDocument } from '../../model/secrets/old-documents.ts';
 import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../journal/counter.ts';
@@ -86,7 +87,8 @@ async function readPlan(
 ): Promise<{ readonly plan: Plan; readonly findings?: readonly Finding[] } | undefined> {
   const text = await store.read(getPlanPath(name));
   if (text === undefined) return undefined;
-  const { findings, ...plan } = fromStored(JSON.parse(text), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
+  const stored = fromStored(JSON.parse(text), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
+  const { findings, ...plan } = maskOldDocument(stored, text);
   return findings === undefined ? { plan } : { plan, findings };
 }
 

@@ -6,6 +6,7 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import type { GuestHealthBaseline, MachineBaseline } from '../../model/run/health.ts';
 import type { RunContext } from '../run-context.ts';
 import type { MachinePatchStage, RecoveryProbeTarget } from '../runtime.ts';
+import { replaceEditedChecks } from './configured-checks.ts';
 import { compareWithBaseline, omitProbesInsideWithdrawnGuest } from './health-probes.ts';
 
 /** Lists the baselines of the guests that were restarted, the machines that were patched successfully, and the nodes that serve storage. */
@@ -56,7 +57,7 @@ export function buildRecoveryTargets(
   return baselines
     .filter((recorded) => !failed.has(recorded.title) && !isReplaced(recorded, context))
     .map((recorded) => {
-      const allowed = omitProbesInsideWithdrawnGuest(recorded, context);
+      const allowed = replaceEditedChecks(omitProbesInsideWithdrawnGuest(recorded, context), context);
       const baseline = isAwaitingOwnVerification(allowed.title, context) ? { ...allowed, system: {} } : allowed;
       return { subject: baseline.title, expected: baseline.probes, probe: () => compareWithBaseline(baseline, isFinal, context) };
     });

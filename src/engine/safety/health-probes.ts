@@ -8,6 +8,7 @@ import { excludeOtherMachinesAddresses, getGuestSettings, getMachineSshTarget } 
 import { isGuestEnrolled } from '../../gates/health-baseline.ts';
 import type { ProbeResult, Regression } from '../../gates/recovery.ts';
 import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
+import { describeUrl } from '../../model/secrets/public-form.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { shellProbe, type GuestHealthBaseline, type HealthSubject, type MachineBaseline } from '../../model/run/health.ts';
@@ -15,6 +16,7 @@ import { ShellError } from '../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { retryTransientErrors } from '../steps/retry.ts';
 import { UnreadableStateError } from '../steps/transient-errors.ts';
+import { listAllConfiguredChecks } from './configured-checks.ts';
 import { listDeviceRegressions, readDeviceBaselines } from './container-devices.ts';
 import { findServedResourceRegressions, readServedResources, readUsedShares } from './served-resources.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from './service-probes.ts';
@@ -28,7 +30,10 @@ const baselineTimeoutMs = 2 * 60_000;
 /** Lists the probes that the guest's configuration and its `checks` promise, whether or not they pass now. */
 export function listConfiguredProbes(guest: GuestFacts, { runtime: { config } }: RunContext): readonly string[] {
   const hasAgent = guest.config.known && guest.config.value.agent !== undefined;
-  return [...(hasAgent ? [agentProbe] : []), ...(isGuestEnrolled(guest, config) ? getGuestSettings(config, guest).checks : [])];
+  return [
+    ...(hasAgent ? [agentProbe] : []),
+    ...(isGuestEnrolled(guest, config) ? getGuestSettings(config, guest).checks.map(describeUrl) : []),
+  ];
 }
 
 /**
@@ -57,7 +62,7 @@ export async function takeGuestBaseline(
   const { agent, isWindows = false } = guest.config.known ? guest.config.value : {};
   const isEnrolled = isGuestEnrolled(guest, config);
   const hasShell = isEnrolled && !isWindows && (kind === 'lxc' || agent !== undefined || ssh !== undefined);
-  const checks = isEnrolled ? getGuestSettings(config, guest).checks : [];
+  const checks = isEnrolled ? getGuestSettings(config, guest).checks.map(describeUrl) : [];
   const candidates = [...(agent === undefined ? [] : [agentProbe]), ...(hasShell ? [shellProbe] : []), ...checks];
   let reading: SystemReading | undefined;
   const getAddress = () => reading?.addresses[0] ?? ssh?.address;
@@ -69,7 +74,7 @@ export async function takeGuestBaseline(
       reading = valueOrDefault(result, undefined);
       results.push(toShellResult(result));
     }
-    return listPassingProbes([...results, ...(await probeServices(probes, getAddress(), ports))]);
+    return listPassingProbes([...results, ...(await probeServices(probes, listAllConfiguredChecks(context), getAddress(), ports))]);
   };
   const listPassing = (probes: readonly string[]) =>
     listProbesPassingAtBaseline(probes, (failing) => retryTransientErrors(retry, () => probeOnce(failing), context), context);
@@ -136,7 +141,7 @@ async function probeMachine(
   } else if (probes.some((name) => name !== agentProbe) && !isWithdrawn(baseline, context))
     addresses = valueOrDefault(await tryQuery(hostShell, globalIpAddressesQuery), []);
   const address = addresses[0] ?? baseline.address ?? hostShell.host.ssh?.address;
-  return [...results, ...(await probeServices(probes, address, context.runtime.ports))];
+  return [...results, ...(await probeServices(probes, listAllConfiguredChecks(context), address, context.runtime.ports))];
 }
 
 /** Looks up how the machine is reached now. This runs nothing on the machine itself. */

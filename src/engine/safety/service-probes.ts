@@ -1,7 +1,7 @@
 /** Probes a machine's services from outside: the configured `checks`, and DNS if the machine serves it. */
 import { isDnsServerResponding, probeServiceAndGetFailure } from '../../clients/linux/service-check.ts';
 import type { ProbeResult } from '../../gates/recovery.ts';
-import { parseServiceCheck } from '../../model/network/service-check.ts';
+import { parseServiceCheck, type ServiceCheck } from '../../model/network/service-check.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { RunContext } from '../run-context.ts';
@@ -24,8 +24,17 @@ export function listDnsProbes(sockets: readonly string[]): readonly string[] {
   return sockets.some((socket) => socket.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(socket)) ? [...transportsByDnsProbe.keys()] : [];
 }
 
-/** Runs those of the probes that are service checks or DNS probes, and ignores the others. */
-export function probeServices(probes: readonly string[], address: string | undefined, ports: Ports): Promise<readonly ProbeResult[]> {
+/**
+ * Runs those of the probes that are service checks or DNS probes, and ignores the others.
+ *
+ * @param checks - The machine's configured checks. They have the queries that the names of probes leave out.
+ */
+export function probeServices(
+  probes: readonly string[],
+  checks: readonly ServiceCheck[],
+  address: string | undefined,
+  ports: Ports,
+): Promise<readonly ProbeResult[]> {
   const probeDns = async (transport: 'udp' | 'tcp'): Promise<string | undefined> => {
     if (address === undefined) return 'its address is unknown';
     return (await isDnsServerResponding(address, transport, ports)) ? undefined : `no valid response from ${address}`;
@@ -33,7 +42,7 @@ export function probeServices(probes: readonly string[], address: string | undef
   return Promise.all(
     probes.flatMap((name) => {
       const transport = transportsByDnsProbe.get(name);
-      const check = parseServiceCheck(name);
+      const check = checks.find((configured) => configured.name === name) ?? parseServiceCheck(name);
       const probing = transport === undefined ? check && probeServiceAndGetFailure(check, address, ports) : probeDns(transport);
       return probing?.then((failure) => ({ name, ...omitUndefined({ failure }) })) ?? [];
     }),

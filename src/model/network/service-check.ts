@@ -1,8 +1,9 @@
 /** Parses checks for services that must respond, such as `http://:3000/api/health`, `tcp://:5432` or `dns:///example.org`. */
+import { describeUrl } from '../secrets/public-form.ts';
 
 export interface ServiceCheck {
-  /** The check exactly as it is written in the configuration. */
-  readonly text: string;
+  /** Identifies the check in journals and messages. It leaves out the query, which may hold an API key. */
+  readonly name: string;
   readonly kind: 'http' | 'https' | 'tcp' | 'dns';
   /** The host to connect to. If it is missing, the check connects to the machine that is being patched. */
   readonly host?: string;
@@ -24,5 +25,9 @@ export function parseServiceCheck(text: string): ServiceCheck | undefined {
   if (kind === 'dns' && !/^(?!-)[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*\.?$/.test(name)) return undefined;
   if (kind === 'tcp' && name !== '') return undefined;
   const host = bracketed ?? plain ?? '';
-  return { text, kind, ...(host === '' ? {} : { host }), port, wanted: kind === 'dns' ? name : rest || '/' };
+  return { name: describeUrl(text), kind, ...(host === '' ? {} : { host }), port, wanted: kind === 'dns' ? name : rest || '/' };
+}
+
+export function parseServiceChecks(texts: readonly string[]): readonly ServiceCheck[] {
+  return texts.flatMap((text) => parseServiceCheck(text) ?? []);
 }

@@ -1,27 +1,20 @@
 /**
- * Keeps the secrets among a hook's arguments out of plans and journals. A run takes the command that it executes from the configuration. A
- * plan identifies a masked command by its hash, so that an approval still covers exactly one command.
+ * Keeps a hook's arguments out of plans and journals. A run takes the command that it executes from the configuration. A plan identifies a
+ * masked command by its hash, so that an approval still covers exactly one command.
  */
-import { createHash } from 'node:crypto';
 import { omitUndefined } from '../omit-undefined.ts';
-import { redactArguments, secretPlaceholder } from '../text/redact.ts';
+import { hashArgv, toPublicArgv } from '../secrets/public-form.ts';
+import { secretPlaceholder } from '../text/redact.ts';
 import type { HookPhase, PlannedHook } from './hook.ts';
-
-type Redact = (text: string) => string;
-
-/** @param redact - Replaces the secrets of the configuration. What merely looks like a secret is masked without it. */
-export function maskHookCommand(command: readonly string[], redact?: Redact): readonly string[] {
-  return redactArguments(redact === undefined ? command : command.map((word) => redact(word)));
-}
 
 export function isHookCommandMasked(command: readonly string[]): boolean {
   return command.some((word) => word.includes(secretPlaceholder));
 }
 
-/** A hook without secrets is returned as it is, so its plan has the digest that it had in release 0.4.0. */
-export function maskPlannedHook(hook: PlannedHook, redact?: Redact): PlannedHook {
+/** A hook without arguments is returned as it is, so its plan has the digest that it had in release 0.4.0. */
+export function maskPlannedHook(hook: PlannedHook): PlannedHook {
   return (['before', 'after'] as const).reduce((result, phase): PlannedHook => {
-    const masked = maskHookCommand(hook[phase] ?? [], redact);
+    const masked = toPublicArgv(hook[phase] ?? []);
     return isHookCommandMasked(masked) ? { ...result, [phase]: masked, [`${phase}Sha256`]: hashHookCommand(hook, phase) } : result;
   }, hook);
 }
@@ -29,7 +22,7 @@ export function maskPlannedHook(hook: PlannedHook, redact?: Redact): PlannedHook
 /** Returns the hash of the real command, whether or not the plan has masked it. */
 export function hashHookCommand(hook: PlannedHook | undefined, phase: HookPhase): string | undefined {
   if (hook?.[phase] === undefined) return undefined;
-  return hook[`${phase}Sha256`] ?? createHash('sha256').update(JSON.stringify(hook[phase])).digest('hex');
+  return hook[`${phase}Sha256`] ?? hashArgv(hook[phase]);
 }
 
 export function addHookCommandHashes(hook: PlannedHook): PlannedHook {

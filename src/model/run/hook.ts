@@ -2,10 +2,10 @@
  * Types and helpers for hooks. A hook is a pair of commands that the administrator configures to run before and after a whole run, or
  * before and after a machine is patched or shut down.
  */
+import { describeArgv } from '../secrets/public-form.ts';
 import { formatDuration } from '../text/format.ts';
 import type { TimeInterval } from '../time/active-duration.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
-import { redactArguments } from '../text/redact.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import type { DisruptedMachine, DisruptionOutcome } from './disruption.ts';
 
@@ -43,7 +43,7 @@ export type HookResult =
 
 export interface HookCompletion {
   readonly result: HookResult;
-  /** The last lines that the command printed, with likely secrets redacted. */
+  /** The last lines that the command printed, without its arguments and likely secrets. */
   readonly output: readonly string[];
   /** The names of the processes that were still running after the command had exited, and were stopped. */
   readonly leftovers: readonly string[];
@@ -65,7 +65,7 @@ export interface PlannedHook {
   readonly name: string;
   readonly before?: readonly string[];
   readonly after?: readonly string[];
-  /** These identify the real commands if secrets have been masked in `before` or `after`. */
+  /** These identify the real commands if `before` or `after` has a placeholder for the arguments. */
   readonly beforeSha256?: string;
   readonly afterSha256?: string;
   readonly subjects: readonly string[];
@@ -131,31 +131,25 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
 }
 
 /**
- * Formats a command line with which the administrator can repeat the call in a shell.
+ * Formats a command line with which the administrator can repeat the call in a shell. Arguments are not stored, so a command that has any is
+ * named by its setting.
  *
  * @param run - The id of the run. The run's own log and journal leave it out.
  */
 export function formatHookCommandLine(call: HookCall, run?: string): string {
   const environment = { ...buildHookEnvironment(call), ...(run === undefined ? {} : { PROXROLL_RUN: run }) };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${posixQuoteAll([value])}`);
-  return [...variables, formatRedactedCommand(call.command)].join(' ');
+  if (call.command.length > 1) return `run the ${call.phase} command of hook ${call.hook}, with the variables ${variables.join(' ')}`;
+  return [...variables, describeArgv(call.command)].join(' ');
 }
 
 /** Describes a planned hook in one line, such as `around pve1, pve2; before: /usr/local/sbin/drain`. */
-export function describePlannedHook({ before, after, subjects }: PlannedHook): string {
+export function describePlannedHook({ before, after, beforeSha256, afterSha256, subjects }: PlannedHook): string {
   return [
     `around ${subjects.join(', ')}`,
-    ...(before === undefined ? [] : [`before: ${formatRedactedCommand(before)}`]),
-    ...(after === undefined ? [] : [`after: ${formatRedactedCommand(after)}`]),
+    ...(before === undefined ? [] : [`before: ${describeArgv(before, beforeSha256)}`]),
+    ...(after === undefined ? [] : [`after: ${describeArgv(after, afterSha256)}`]),
   ].join('; ');
-}
-
-/**
- * Formats a hook command with likely secrets removed. The result is shown to users who cannot read the configuration, and an argument may
- * contain a secret such as a ping URL.
- */
-function formatRedactedCommand(command: readonly string[]): string {
-  return posixQuoteAll(redactArguments(command));
 }
 
 export function countResumedPauses({ pauses }: { readonly pauses: readonly TimeInterval[] }): number {

@@ -2,6 +2,8 @@
 
 export const secretPlaceholder = '[secret]';
 
+export type Redact = (text: string) => string;
+
 /**
  * Patterns that only match real secrets, so they are safe to apply to proxroll's own messages. A leading lookahead such as `(?=\S)` is
  * an optimization: without it, the lookbehind takes quadratic time on a long run of spaces.
@@ -25,6 +27,8 @@ const aggressivePatterns: readonly RegExp[] = [
   // This matches the credentials in //user:password@server/share, as used for CIFS mounts.
   /(?<=(?:^|[\s"'=(])\/\/)[^\s/?#"'\\<>]+(?=@)/gm,
   /(?=\S)(?<=\bBasic\s+)[^\s"'\\,;]+/g,
+  // The value of this header begins with a scheme of any name.
+  /(?<=\bAuthorization: ?[\w-]{1,30} )(?!\[)[^\s"'\\,;]+/gi,
   // A quoted secret may contain spaces. It does not begin with punctuation, because the quote would then be the end of a JSON string.
   new RegExp(String.raw`(?=[^\s"'\\,:[\]}])(?<=(?:${secretField}|${secretOption})\\*["'])(?!Bearer\b|Basic\b)[^"'\\\n]+(?=\\*["'])`, 'gi'),
   new RegExp(String.raw`(?=[^\s"'\\,;&)])(?<=${secretField}["'\\]*)(?!\[|Bearer\b|Basic\b)[^\s"'\\,;&)]+`, 'gi'),
@@ -46,24 +50,6 @@ export function redactArguments(argv: readonly string[]): readonly string[] {
   return argv.map((word, index) => (secretOptionPattern.test(argv[index - 1] ?? '') ? secretPlaceholder : redactLikelySecrets(word)));
 }
 
-/** The configuration, plans and journals have the arguments of the administrator's commands in fields with these names. */
-const argumentFields: ReadonlySet<string> = new Set(['before', 'after', 'command', 'reload', 'test']);
-
-/** Hides what looks like a secret if the field holds one of the administrator's commands. Any other value is returned as it is. */
-export function redactCommandField(name: string, value: unknown): unknown {
-  if (name === 'update' && typeof value === 'string') return redactLikelySecrets(value);
-  const isArgv = argumentFields.has(name) && Array.isArray(value) && value.every((word): word is string => typeof word === 'string');
-  return isArgv ? redactArguments(value) : value;
-}
-
-/** Applies `redactCommandField` to every field of plain data. */
-export function redactCommandFields<T>(value: T): T;
-export function redactCommandFields(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((item: unknown) => redactCommandFields(item));
-  if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, redactCommandFields(redactCommandField(name, item))]));
-}
-
 /**
  * Creates a function that redacts the given secrets and anything else that is clearly a secret. The given secrets are also found when they
  * are URL-encoded, JSON-escaped, HTML-escaped or wrapped across lines.
@@ -72,12 +58,31 @@ export function createRedactor(secrets: readonly string[]): (text: string) => st
   const forms = new Set(
     secrets
       .filter((secret) => secret.trim() !== '')
-      .flatMap((secret) => [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1), escapeLikeHtml(secret)]),
+      // The conversion to UTF-8 replaces half of a surrogate pair, on which `encodeURIComponent` would throw.
+      .flatMap((secret) => [
+        secret,
+        encodeURIComponent(Buffer.from(secret).toString()),
+        JSON.stringify(secret).slice(1, -1),
+        escapeLikeHtml(secret),
+      ]),
   );
   // Longer secrets are matched first, because one secret may contain another.
   const patterns = [...forms].sort((a, b) => b.length - a.length).map(toSecretPattern);
   const all = patterns.length === 0 ? undefined : new RegExp(patterns.join('|'), 'g');
   return (text) => redactPatterns(all === undefined ? text : text.replace(all, secretPlaceholder), unambiguousPatterns);
+}
+
+/** Redacts every secret that it has ever been given. Reading the configuration a second time therefore forgets none. */
+export class GrowingRedactor {
+  readonly #secrets = new Set<string>();
+  #redact = createRedactor([]);
+
+  add(secrets: readonly string[]): void {
+    for (const secret of secrets) this.#secrets.add(secret);
+    this.#redact = createRedactor([...this.#secrets]);
+  }
+
+  readonly redact: Redact = (text) => this.#redact(text);
 }
 
 /** Applies `redact` to every string in plain data. */
@@ -94,7 +99,7 @@ function redactPatterns(text: string, patterns: readonly RegExp[]): string {
 }
 
 /** This must escape the same characters as the `markup` template that builds HTML pages. */
-function escapeLikeHtml(text: string): string {
+export function escapeLikeHtml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;').replaceAll("'", '&#39;');
 }
 

@@ -181,7 +181,7 @@ test('enters a container on the local node from a separate unit, outside the ser
   for (const words of asked) {
     assert.match(
       words,
-      /^systemd-run --pipe --wait --quiet --collect --property=RuntimeMaxSec=\d+ -- (sh -c [^]* 110|pct exec 110 --) env -i \/bin\/sh -c /,
+      /^systemd-run --pipe --wait --quiet --collect --description=proxroll --property=RuntimeMaxSec=\d+ -- (sh -c [^]* 110|pct exec 110 --) env -i \/bin\/sh -c /,
     );
     // With a single dollar sign, systemd would expand the variable and dpkg-query would print empty lines.
     assert.match(words, /-f=\$\$\{Package\}/);
@@ -203,7 +203,7 @@ test('runs qm guest exec on the local node in a separate unit, with its input', 
   await assert.rejects(own.run({ ...vm, through }, { ...reads('cat'), stdin: 'input' }), { kind: 'no-answer' });
   assert.match(
     asked[1]?.argv.join(' ') ?? '',
-    /^systemd-run --pipe --wait --quiet --collect --property=RuntimeMaxSec=\d+ -- qm guest exec 105 --timeout \d+ --pass-stdin 1 -- env /,
+    /^systemd-run --pipe --wait --quiet --collect --description=proxroll --property=RuntimeMaxSec=\d+ -- qm guest exec 105 --timeout \d+ --pass-stdin 1 -- env /,
   );
   assert.match(asked[1]?.stdin ?? '', /input$/);
 });

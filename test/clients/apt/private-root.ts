@@ -21,9 +21,9 @@ export async function withPrivateAptRoot<T>(
   body: (hostShell: HostShell, root: string) => Promise<T>,
 ): Promise<T> {
   const root = mkdtempSync(`${tmpdir()}/proxroll-apt-root-`);
-  const run = ({ argv: [program, ...args] }: Pick<ShellCommand, 'argv'>) => {
+  const run = ({ argv: [program, ...args], stdin = '' }: Pick<ShellCommand, 'argv' | 'stdin'>) => {
     const env = { PATH: process.env['PATH'], LC_ALL: 'C', APT_CONFIG: `${root}/apt.conf`, DPKG_ADMINDIR: root };
-    const { status, stdout, stderr } = spawnSync(program, args, { env, encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(program, args, { env, input: stdin, encoding: 'utf8' });
     return { exitCode: status ?? 1, stdout, stderr, tookMs: 0 };
   };
   const shell: Shell = {

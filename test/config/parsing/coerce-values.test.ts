@@ -146,27 +146,27 @@ const rejected: readonly (readonly [plain: string, other: string, problem: strin
   [
     '[systemctl, reload, nginx]',
     'nginx -t && nginx -s reload',
-    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "nginx -t && nginx -s reload"]',
+    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "COMMAND"]',
   ],
   [
     '[systemctl, reload, nginx]',
     '[nginx -t, nginx -s reload]',
-    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "nginx -t && nginx -s reload"]',
+    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "COMMAND"]',
   ],
   [
     '[systemctl, reload, nginx]',
     '[systemctl reload, nginx]',
-    'certificates.web.files.reload must be a list of words: [systemctl, reload, nginx]',
+    'certificates.web.files.reload must be a list of words, such as [systemctl, reload, nginx]',
   ],
   [
     '[systemctl, reload, nginx]',
     '/opt/my app/reload now',
-    'certificates.web.files.reload must be a list of words, because it is unclear which spaces belong to the path of the program: [/opt/my, app/reload, now]',
+    'certificates.web.files.reload must be a list of words, because it is unclear which spaces belong to the path of the program: [PROGRAM, ARGUMENT]',
   ],
   [
     '[systemctl, reload, nginx]',
     '~/reload.sh',
-    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "~/reload.sh"]',
+    'certificates.web.files.reload must be one program with its arguments; for a shell command write [sh, -c, "COMMAND"]',
   ],
   [
     '[systemctl, reload, nginx]',

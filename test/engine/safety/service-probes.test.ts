@@ -22,7 +22,7 @@ for (const [working, results] of [
       ...ports.net,
       lookUp: ({ transport }) => Promise.resolve({ code: transport === working ? 'NOERROR' : 'REFUSED', records: 0 }),
     };
-    assert.deepEqual(await probeServices(['its shell', ...dnsProbes], '192.0.2.53', { ...ports, net }), results);
+    assert.deepEqual(await probeServices(['its shell', ...dnsProbes], [], '192.0.2.53', { ...ports, net }), results);
   });
 
 test('repeats only the failing probes of a baseline, and gives up after three attempts', async () => {

@@ -78,5 +78,8 @@ test('a plan identifies a recipe by its arguments and its script', () => {
   const sha256 = createHash('sha256')
     .update(`recipe:docker-compose /opt/a\0${readScript('docker-compose')}`)
     .digest('hex');
-  assert.deepEqual(planUpdateCommand('recipe:docker-compose /opt/a'), { sha256, summary: 'recipe:docker-compose /opt/a' });
+  assert.deepEqual(planUpdateCommand('recipe:docker-compose /opt/a'), {
+    sha256,
+    summary: `recipe:docker-compose … sha256:${sha256.slice(0, 8)}`,
+  });
 });

@@ -26,9 +26,9 @@ test('plans the update command between the snapshot and the verification, also w
   assert.equal(listSteps({ pending: packageSet('libc6') }).join(' '), 'look fetch snapshot upgrade update-app restart prove drop-snapshot');
 });
 
-test('shows the command without its secrets, and says that its effect is unknown', () => {
+test('shows only the program and the hash of the command, and says that its effect is unknown', () => {
   const plan = planMachine('cd /opt/wiki\nTOKEN=abc123 ./update\n');
-  assert.deepEqual(plan.plannedWork, ['update command (cd /opt/wiki; TOKEN=[secret] ./update)']);
+  assert.deepEqual(plan.plannedWork, ['update command (cd … sha256:e763986f)']);
   assert.equal(plan.note, 'the plan cannot show what the configured update command will change');
   assert.doesNotMatch(JSON.stringify(plan), /abc123/);
 });
@@ -49,7 +49,7 @@ test('restarts and verifies the first of several guests with the same command be
 
 test('keeps a secret in the command out of the changed settings', () => {
   const config = configSchema.parse({ guests: { patch: { 110: { name: 'a', update: 'TOKEN=abc up' } } } });
-  assert.deepEqual(listChangedSettings(config), ['guests.patch: {"110": {name: a, update: "TOKEN=[secret] up"}}']);
+  assert.deepEqual(listChangedSettings(config), ['guests.patch: {"110": {name: a, update: up … sha256:ffd57341}}']);
 });
 
 test('accepts only a command of printable text', () => {

@@ -11,6 +11,8 @@ import {
   readOnlyCommand,
   type HostShell,
 } from '../../../clients/core/command.ts';
+import { runConfiguredCommand } from '../../../clients/core/configured-command.ts';
+import { toPublicArgv } from '../../../model/secrets/public-form.ts';
 
 /** This line separates the new certificate from the CA certificate in the output. */
 const caCertificateMarker = 'proxroll: authority';
@@ -76,8 +78,10 @@ export async function signCertificateRequest(
   days: number,
 ): Promise<IssuedCertificate> {
   const argv = buildSigningArgv(authority, days);
-  const result = await hostShell.shell.run(hostShell.host, { argv, stdin: request, deadlineMs: signTimeoutMs, effect: 'changes' });
-  if (result.exitCode !== 0) throw new CommandFailedError(hostShell.host.name, argv, result);
+  const command = { argv, stdin: request, deadlineMs: signTimeoutMs, effect: 'changes' } as const;
+  const isConfigured = authority.kind === 'command';
+  const result = await (isConfigured ? runConfiguredCommand(hostShell, command) : hostShell.shell.run(hostShell.host, command));
+  if (result.exitCode !== 0) throw new CommandFailedError(hostShell.host.name, isConfigured ? toPublicArgv(argv) : argv, result);
   const [issued = '', root = ''] = result.stdout.split(`${caCertificateMarker}\n`);
   const start = issued.indexOf('-----BEGIN');
   return { certificate: start === -1 ? '' : issued.slice(start), root: authority.kind === 'command' ? authority.root : root };

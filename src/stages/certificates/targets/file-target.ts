@@ -1,5 +1,5 @@
 /** Deploys a certificate as files, for any server that has a reload command, such as nginx, HAProxy or Postfix. */
-import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
+import { describeArgv } from '../../../model/secrets/public-form.ts';
 import { certificateFileQuery, restorePreviousKeyPair, installPendingKeyPair } from '../clients/key-files.ts';
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import {
@@ -9,6 +9,7 @@ import {
   readOnlyCommand,
   type HostShell,
 } from '../../../clients/core/command.ts';
+import { runConfiguredCommand } from '../../../clients/core/configured-command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import {
   explainPathNotWritableByService,
@@ -36,13 +37,12 @@ export async function openFileCertificateTarget(
     key: settings.key,
     ...(settings.owner === undefined ? {} : { owner: settings.owner }),
   };
-  const run = async (command: ShellCommand): Promise<void> => {
-    const result = await hostShell.shell.run(hostShell.host, command);
+  const run = async (key: 'test' | 'reload', command: ShellCommand): Promise<void> => {
+    const result = await runConfiguredCommand(hostShell, command);
     if (result.exitCode === 0) return;
-    const line = posixQuoteAll(command.argv);
     throw new CertificateTargetError(
-      `${line} failed on ${hostShell.host.name}: ${summarizeCommandOutput(result)}`,
-      `fix the error on that machine, then test the fix by running: ${line}`,
+      `the ${key} command (${describeArgv(command.argv)}) failed on ${hostShell.host.name}: ${summarizeCommandOutput(result)}`,
+      `fix the error on that machine, then test the fix by running its ${key} command`,
     );
   };
   const test = settings.test as Argv | undefined;
@@ -58,8 +58,8 @@ export async function openFileCertificateTarget(
     installNext: () => installPendingKeyPair(hostShell, files),
     restorePrevious: () => restorePreviousKeyPair(hostShell, files),
     reload: async () => {
-      if (test !== undefined) await run(readOnlyCommand(commandTimeoutsMs.systemd, ...test));
-      await run(mutatingCommand(commandTimeoutsMs.systemd, ...reload));
+      if (test !== undefined) await run('test', readOnlyCommand(commandTimeoutsMs.systemd, ...test));
+      await run('reload', mutatingCommand(commandTimeoutsMs.systemd, ...reload));
     },
   };
 }

@@ -9,7 +9,7 @@ import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 import type { WithheldVersion } from '../../../model/packages/package-set.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets, type Redact } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 
@@ -66,24 +66,26 @@ const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000'
 
 /**
  * A shell script that starts the supervisor script in the background. It does not start the supervisor if this run's job was started before
- * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script, the
- * `update` command, apt's pins and a recipe's script; the last two may be empty. The scripts are written to files, because systemd would
+ * or if another run's job is still running. The arguments are the job's folder, the timeout in seconds, the supervisor script, apt's
+ * pins and a recipe's script; the last two may be empty. The `update` command comes on stdin, because process lists and sudo's log show
+ * arguments. The scripts are written to files, because systemd would
  * expand the dollar signs in a command line. The pins replace the machine's own `/etc/apt/preferences`, which is therefore appended. apt
  * never reads the job's folder by itself, so a crash leaves no pin in force.
  */
 export const startUpdateJobScript = `${isRunningFunction}
-umask 077; job=$1 unit=proxroll-update-\${1##*/}
+umask 077; code=$(cat) job=$1 unit=proxroll-update-\${1##*/}
 [ ! -L "$job/pid" ] || exit 0
+[ -n "$code" ] || { echo 'the update command did not arrive on stdin' >&2; exit 1; }
 for other in "\${job%/*}"/*; do
   is_running "$other" && exit 0
   [ "$other" = "$job" ] || rm -rf "$other"
 done
 save() { printf '%s\\n' "$2" >"$job/$1.$$" && mv "$job/$1.$$" "$job/$1"; }
-mkdir -p "$job" && save supervise "$3" && save command "$4" || exit 1
-[ -z "$6" ] || save recipe "$6" || exit 1
-if [ -n "$5" ]; then
+mkdir -p "$job" && save supervise "$3" && save command "$code" || exit 1
+[ -z "$5" ] || save recipe "$5" || exit 1
+if [ -n "$4" ]; then
   own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
-  save preferences "$5$([ ! -f "$own" ] || cat "$own")" || exit 1
+  save preferences "$4$([ ! -f "$own" ] || cat "$own")" || exit 1
   save apt.conf "$([ ! -f "$APT_CONFIG" ] || cat "$APT_CONFIG")
 Dir::Etc::Preferences \\"$job/preferences\\";" || exit 1
 fi
@@ -124,8 +126,11 @@ export function startUpdateJobCommand({ run, command, timeoutS, pins = [] }: Upd
   const recipe = findRecipeCall(command);
   // The shell reads the recipe instead of executing its file, because `/var` may be mounted with `noexec`.
   const code = recipe === undefined ? command : `exec sh ${posixQuoteAll([`${folder}/recipe`, ...recipe.arguments])}`;
-  const scriptArguments = [folder, `${timeoutS}`, supervisorScript, code, formatAptPreferences(pins), recipe?.script ?? ''];
-  return mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments);
+  const scriptArguments = [folder, `${timeoutS}`, supervisorScript, formatAptPreferences(pins), recipe?.script ?? ''];
+  return {
+    ...mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments),
+    stdin: code,
+  };
 }
 
 export type EndedUpdateJob = { readonly output: readonly string[] } & (
@@ -137,14 +142,15 @@ export type EndedUpdateJob = { readonly output: readonly string[] } & (
 /** `blocked` means that this run's job has not started, and that the job of an earlier run is still running. */
 export type UpdateJobState = { readonly kind: 'absent' } | { readonly kind: 'blocked' } | { readonly kind: 'working' } | EndedUpdateJob;
 
-export function updateJobStateQuery(run: string, parent = updateJobsFolder): Query<UpdateJobState> {
+/** @param maskArguments - Gets the output before its lines are shortened, because half of an argument would not be recognised. */
+export function updateJobStateQuery(run: string, parent = updateJobsFolder, maskArguments: Redact = (text) => text): Query<UpdateJobState> {
   const query = textQuery<UpdateJobState>(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', updateJobStateScript, 'update-state', getJobFolder(run, parent)),
     (text, source) => {
       const [status = ''] = text.split('\n', 1);
       if (status === 'absent' || status === 'blocked' || status === 'working') return { kind: status };
       const exitCode = /^exited (\d{1,3})$/.exec(status)?.[1];
-      const readOutput = () => sanitizeOutput(text.slice(status.length + 1));
+      const readOutput = () => sanitizeOutput(text.slice(status.length + 1), maskArguments);
       if (exitCode !== undefined) return { kind: 'exited', exitCode: Number(exitCode), output: readOutput() };
       if (status === 'timed-out' || status === 'interrupted') return { kind: status, output: readOutput() };
       throw createUnparsableOutputError(source, 'the state of the update command', text);
@@ -160,9 +166,10 @@ const terminalEscapePattern = /\p{Cc}\[[0-9;?]{0,30}[A-Za-z]/gu;
  * Turns output into lines of plain text without secrets. If the output was cut, its incomplete first line is dropped, because a partial
  * secret would not be recognised. Of a progress bar that redraws its line, only the last state is kept.
  */
-function sanitizeOutput(text: string): readonly string[] {
+function sanitizeOutput(text: string, maskArguments: Redact): readonly string[] {
   const wholeLines = Buffer.byteLength(text) < maxOutputBytes ? text : text.slice(-maxOutputBytes).replace(/^[^\n]*/, '');
-  return redactLikelySecrets(wholeLines.replaceAll(terminalEscapePattern, (found) => (found.startsWith('\u001b') ? '' : found)))
+  const plain = wholeLines.replaceAll(terminalEscapePattern, (found) => (found.startsWith('\u001b') ? '' : found));
+  return redactLikelySecrets(maskArguments(plain))
     .split('\n')
     .map((line) => toSingleLine(line.trimEnd().split('\r').at(-1) ?? '', maxLineLength))
     .filter((line) => line !== '');

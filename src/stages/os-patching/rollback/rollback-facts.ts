@@ -53,7 +53,7 @@ function lacksRequiredChecks(step: MachineStep, context: RunContext): boolean {
   const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
   if (machinePlan === undefined || !isCommandOnlyPlan(machinePlan)) return false;
   const passed = getListRecordedBeforePatching(step, 'answers', context) ?? [];
-  return !getConfiguredServiceChecks(step, context).some(({ text }) => passed.includes(text));
+  return !getConfiguredServiceChecks(step, context).some(({ name }) => passed.includes(name));
 }
 
 const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {

@@ -17,6 +17,9 @@ import { formatCommandWithScope } from '../../../model/plan/targets.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
+import { createShellCodeMask } from '../../../model/secrets/echoed-arguments.ts';
+import { isShortened } from '../../../model/secrets/public-form.ts';
+import type { Redact } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { readWithheldVersions } from '../../debian/pending-packages.ts';
@@ -59,7 +62,8 @@ export const runUpdateCommandHandler = defineMachineStep(
     },
     probe: async (step, baseline, context) => {
       const { node } = step;
-      const job = await runQuery(getHostShell(context, node), updateJobStateQuery(context.state().run, getJobsFolder(baseline)));
+      const query = updateJobStateQuery(context.state().run, getJobsFolder(baseline), createOutputMask(step, context));
+      const job = await runQuery(getHostShell(context, node), query);
       if (job.kind === 'working') return { yes: false, evidence: `the update command is still running on ${node}` };
       if (job.kind === 'blocked')
         throw new PauseError('check.blocked', {
@@ -139,6 +143,13 @@ async function readRejectedInstallsOfCommand(
 function findUnchangedCommand(step: MachineStep, context: RunContext): string | undefined {
   const { update } = getPlannedSettings(step, context);
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
+}
+
+/** If the command was edited after it had started, its arguments are no longer known, so none of its output can be shown. */
+function createOutputMask(step: MachineStep, context: RunContext): Redact {
+  const command = findUnchangedCommand(step, context);
+  if (command !== undefined || !isShortened(step.updateCommand?.summary ?? '')) return createShellCodeMask(command ?? '');
+  return () => `not shown, because the command has been edited; it is below ${updateJobsFolder} on the machine`;
 }
 
 function usesRecipe(step: MachineStep, context: RunContext): boolean {

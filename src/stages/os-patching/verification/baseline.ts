@@ -66,12 +66,12 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
         if (verdict.kind !== 'proceed') return { yes: false, evidence: verdict.why };
-        const failing = getConfiguredServiceChecks(step, context).filter(({ text }) => !answers.includes(text));
-        for (const { text } of failing)
+        const failing = getConfiguredServiceChecks(step, context).filter(({ name }) => !answers.includes(name));
+        for (const { name } of failing)
           await context.record({
             type: 'warned',
             subject: step.node,
-            headline: `the check ${text} was already failing before the upgrade`,
+            headline: `the check ${name} was already failing before the upgrade`,
             advice: 'check the service, or correct the check in the configuration',
           });
         const also = containers.length === 0 ? '' : `, ${pluralize(containers.length, 'container')}`;

@@ -4,7 +4,7 @@ import { isDnsServerResponding, nameServersQuery } from '../../../clients/linux/
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
-import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
+import { parseServiceChecks, type ServiceCheck } from '../../../model/network/service-check.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
@@ -29,14 +29,15 @@ export function listPassingServiceChecks(
   context: RunContext,
 ): Promise<readonly string[]> {
   const [address] = endpoints.addresses;
-  const checks = getConfiguredServiceChecks(step, context).map(({ text }) => text);
-  const probes = [...new Set(checks), ...(address === undefined ? [] : listDnsProbes(endpoints.ports))];
-  const listPassing = async (names: readonly string[]) => listPassingProbes(await probeServices(names, address, context.runtime.ports));
+  const checks = getConfiguredServiceChecks(step, context);
+  const probes = [...new Set(checks.map(({ name }) => name)), ...(address === undefined ? [] : listDnsProbes(endpoints.ports))];
+  const listPassing = async (names: readonly string[]) =>
+    listPassingProbes(await probeServices(names, checks, address, context.runtime.ports));
   return isBaseline ? listProbesPassingAtBaseline(probes, listPassing, context) : listPassing(probes);
 }
 
 export function getConfiguredServiceChecks(step: MachineStep, context: RunContext): readonly ServiceCheck[] {
-  return getPlannedSettings(step, context).checks.flatMap((text) => parseServiceCheck(text) ?? []);
+  return parseServiceChecks(getPlannedSettings(step, context).checks);
 }
 
 /**
