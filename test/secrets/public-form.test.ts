@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createArgvMask, createShellCodeMask } from '../../src/model/secrets/echoed-arguments.ts';
+import { maskOldDocument } from '../../src/model/secrets/old-documents.ts';
 import { describeArgv, describeShellCode, describeUrl } from '../../src/model/secrets/public-form.ts';
 import { GrowingRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
 
@@ -68,4 +69,26 @@ test('a redactor keeps its secrets when it is given others', () => {
   const { redact } = redactor;
   for (const secrets of [['first'], ['second'], []]) redactor.add(secrets);
   assert.equal(redact('first second third'), '[secret] [secret] third');
+});
+
+function maskEvidence(evidence: string): string {
+  return maskOldDocument({ evidence }, JSON.stringify({ evidence })).evidence;
+}
+
+test('masks the commands that a message of an earlier release quotes', () => {
+  assert.equal(maskEvidence('nas: runs the update command sshpass -p hidden a; b'), 'nas: runs the update command …');
+  assert.equal(maskEvidence('hook a: runs around pve2; before: /bin/a -k hidden'), 'hook a: runs around pve2; before: /bin/a …');
+  assert.match(
+    maskEvidence('/bin/load hidden failed on web; test the fix by running: /bin/load hidden'),
+    /^(\/bin\/load … sha256:\w{8}) failed on web; test the fix by running: \1$/,
+  );
+});
+
+test('leaves the messages of this release as they are', () => {
+  for (const evidence of [
+    'a: runs the update command update; b: runs the update command pihole … sha256:01234567; and 2 more',
+    'hook a: runs around pve2; before: /bin/a; after: /bin/b … sha256:01234567; and 2 more',
+    'http://:80/health?… sha256:01234567 does not respond',
+  ])
+    assert.equal(maskEvidence(evidence), evidence);
 });

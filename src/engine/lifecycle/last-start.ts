@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { maskOldDocument } from '../../model/secrets/old-documents.ts';
 import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -59,7 +60,7 @@ export async function readLastStartAttempt(store: StateStore, schedule = default
   const text = await store.read(getPath(schedule));
   if (text === undefined) return undefined;
   try {
-    return lastStartSchema.safeParse(fromStored(JSON.parse(text), lastStartLayout)).data;
+    return maskOldDocument(lastStartSchema.safeParse(fromStored(JSON.parse(text), lastStartLayout)).data, text);
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

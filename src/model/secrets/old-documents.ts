@@ -12,9 +12,13 @@ import { createArgvMask, createShellCodeMask } from './echoed-arguments.ts';
 import { describeArgv, describeShellCode, describeUrl, hashText, toPublicArgv } from './public-form.ts';
 
 /** Matches the JSON of every document that can be the first to hold a command or a query. */
-const privateTextPattern = /"(?:updateCommand|hooks|command|settings)":|\?|test the fix by running: /;
+const privateTextPattern =
+  /"(?:updateCommand|hooks|command|settings)":|\?|test the fix by running: |runs the update command |; (?:before|after): /;
 const urlWithQueryPattern = /https?:\/\/[\x21-\x3e\x40-\x7e]{1,2000}\?[\x21-\x7e]*[^\s,;:)'"`…]/g;
 const certificateCommandPattern = /(?<=test the fix by running: )\S+ .+/;
+/** A refusal quotes the commands of a plan that was never stored. Their end cannot be found, so this matches the rest of the text. */
+const refusedCommandPattern =
+  /(?<=runs the update command )(?![\w./:+-]+(?: … sha256:|[;,)]|$)).+|(?<=; (?:before|after): \/[^\s;]+ )(?!…).+/s;
 const updateOutputPattern = /(?<=last output: ).+/s;
 /** Matches a changed setting from the arguments of its first command or the query of its first URL, unless they are already left out. */
 const privateSettingPattern =
@@ -118,7 +122,10 @@ export class OldDocumentMask {
     if (command !== undefined) this.#remember(command, describeShellCode(command, hashText(command)));
     const [output] = updateOutputPattern.exec(text) ?? [];
     if (output !== undefined) this.#maskOutput(output);
-    return this.#replaceKnownTexts(text).replace(urlWithQueryPattern, (url) => this.#remember(url, describeUrl(url)));
+    const masked = this.#replaceKnownTexts(text)
+      .replace(urlWithQueryPattern, (url) => this.#remember(url, describeUrl(url)))
+      .replace(refusedCommandPattern, '…');
+    return this.#remember(text, masked);
   }
 }
 
