@@ -101,12 +101,18 @@ install_dependencies() {
   fi
 }
 
+# Copies what the packages are built from to the new folder $1.
+copy_sources_to() {
+  local tree=$1
+  mkdir -p "$tree" &&
+    cp -r --preserve=mode,links CHANGELOG.md LICENSE README.md SECURITY.md debian docs esbuild.config.mjs etc package.json share sim src systemd tsconfig.json "$tree" &&
+    ln -s "$PWD/node_modules" "$tree/node_modules"
+}
+
 # Builds the package in a copy of the tree under $1, so that nothing but the package is left behind here.
 build_package_in() {
   local tree=$1/proxroll-$version
-  rm -rf "$1" && mkdir -p "$tree" &&
-    cp -r --preserve=mode,links CHANGELOG.md LICENSE README.md SECURITY.md debian docs esbuild.config.mjs etc package.json share sim src systemd tsconfig.json "$tree" &&
-    ln -s "$PWD/node_modules" "$tree/node_modules" &&
+  rm -rf "$1" && copy_sources_to "$tree" &&
     # -d skips the dependency check, which was done above. Node.js may not have been installed through dpkg.
     (cd "$tree" && dpkg-buildpackage -us -uc -b -d)
 }
@@ -130,7 +136,9 @@ check_package() {
 check_npm_package() {
   local folder status=0
   folder=$(mktemp -d)
-  npm pack --pack-destination "$folder" &&
+  # Packing edits package.json for a moment, and the tests that run meanwhile read that file.
+  copy_sources_to "$folder/source" && cp npm-*.mjs "$folder/source" &&
+    (cd "$folder/source" && npm pack --pack-destination "$folder") &&
     npm install --global --offline --cache "$folder/cache" --prefix "$folder" "$folder"/proxroll-*.tgz &&
     node --import ./test/plain.mjs test/built-packages.ts "$folder" "$deb" || status=$?
   rm -rf "$folder"

@@ -4,12 +4,18 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { hideDependencies } from './npm-manifest.mjs';
+
+const isTemporaryClone = /\/_cacache\/tmp\/git-clone[^/]*$/.test(process.cwd());
+// `npm ci` and `npm install` in a checkout run this script too.
+const isPacking = isTemporaryClone || ['pack', 'publish'].includes(process.env.npm_command);
 
 installBuildDependencies();
 await import('./esbuild.config.mjs');
 replaceLinkToTemporaryClone();
+if (isPacking) hideDependencies();
 
-/** The nested `npm install --global` installs no devDependencies. Install scripts are skipped, because ssh2's would look for a compiler. */
+/** The nested `npm install --global` installs no dependencies. Install scripts are skipped, because ssh2's would look for a compiler. */
 function installBuildDependencies() {
   if (existsSync('node_modules/esbuild')) return;
   const overrides = ['--global=false', '--location=project', '--include=dev', '--include=optional', '--dry-run=false'];
@@ -24,7 +30,7 @@ function installBuildDependencies() {
 function replaceLinkToTemporaryClone() {
   const { npm_config_global_prefix: prefix, _PACOTE_NO_PREPARE_: isNestedInstall } = process.env;
   // The nested command still needs its link. A link to any other folder was made on purpose, for example by `npm link`.
-  if (prefix === undefined || isNestedInstall !== undefined || !/\/_cacache\/tmp\/git-clone[^/]*$/.test(process.cwd())) return;
+  if (prefix === undefined || isNestedInstall !== undefined || !isTemporaryClone) return;
   const destination = join(prefix, 'lib/node_modules/proxroll');
   if (!existsSync(destination) || !lstatSync(destination).isSymbolicLink() || realpathSync(destination) !== process.cwd()) return;
   unlinkSync(destination);

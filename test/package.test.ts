@@ -14,6 +14,7 @@ const names = (folder: string): string[] => readdirSync(new URL(`../${folder}`, 
 
 interface Manifest {
   readonly version: string;
+  readonly dependencies: Record<string, string>;
   readonly devDependencies: Record<string, string>;
 }
 const manifest = JSON.parse(text('package.json')) as Manifest;
@@ -32,7 +33,7 @@ test('package.json, its lock file and the Debian changelog name the same version
 });
 
 test('every library is locked to one version, and the lock file names no address', () => {
-  for (const [name, version] of Object.entries(manifest.devDependencies)) {
+  for (const [name, version] of Object.entries({ ...manifest.dependencies, ...manifest.devDependencies })) {
     assert.match(version, /^\d+\.\d+\.\d+$/, name);
   }
   assert.doesNotMatch(text('package-lock.json'), /"resolved"/);
