@@ -18,6 +18,7 @@ import type { ApprovalRecord } from '../../model/run/audit.ts';
 import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { maskRepositoryPaths } from '../../model/cluster/repository-paths.ts';
 import { deleteApproval, readApprovedPlan } from './approval.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import type { RunContext } from '../run-context.ts';
@@ -71,7 +72,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
     throw new RunStartRefusedError(verdict);
   }
   const admitted = limitAdmittedPlan(plan, request);
-  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(cluster, clusterStateLayout));
+  await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(maskRepositoryPaths(cluster), clusterStateLayout));
   await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(admitted, planLayout));
   const isApprovalUsed = usesApproval(runtime, state, trigger);
   const record =
