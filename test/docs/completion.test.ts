@@ -1,100 +1,145 @@
+/** Types command lines and the Tab key into an interactive bash and zsh. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { renderBashCompletion } from '../../docs/shell-completion.ts';
+import { renderBashCompletion, renderZshCompletion } from '../../docs/shell-completion.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { skipUnlessInstalled } from '../required-programs.ts';
 
-const run = promisify(execFile);
 const folder = fileURLToPath(new URL('../../debian/completions', import.meta.url));
 
-const cases: readonly (readonly [line: string, offered: readonly string[]])[] = [
-  ['proxroll hist', ['history']],
-  ['proxroll re', ['rehearse', 'reject', 'report', 'resume']],
-  ['proxroll status --f', ['--follow']],
-  ['proxroll -c /etc/x.yaml status --f', ['--follow']],
-  ['proxroll history d', ['diff']],
-  ['proxroll report 2026', ['20261122-0400-3fa9', '20261129-0400-77aa']],
-  ['proxroll history diff 20261122-0400-3fa9 20261129', ['20261129-0400-77aa']],
-  ['proxroll hold pv', ['pve1', 'pve2']],
-  ['proxroll run --node pve2', ['pve2']],
-  ['proxroll run --stage n', ['nodes']],
-  ['proxroll report lat', ['latest']],
-  ['proxroll report 77aa', ['20261129-0400-77aa']],
-  ['proxroll why-not pv', ['pve1', 'pve2']],
-  ['proxroll run --plan 0', ['0123456789ab']],
-  ['proxroll plan diff 01', ['0123456789ab']],
-  ['proxroll plan diff package.js', ['package.json']],
-  ['proxroll check nonsense', []],
-  ['proxroll run p', ['pihole', 'pve1', 'pve2']],
-  ['proxroll plan pve2 11', ['110']],
+/** Tab is set to insert every match. If there is none, the typed word stays. */
+const cases: readonly (readonly [typed: string, inserted: string])[] = [
+  ['hist', 'history'],
+  ['re', 'rehearse reject report resume'],
+  ['status --f', '--follow'],
+  ['-c /etc/x.yaml status --f', '--follow'],
+  ['history d', 'diff'],
+  ['report 2026', '20261122-0400-3fa9 20261129-0400-77aa'],
+  ['history diff 20261122-0400-3fa9 20261129', '20261129-0400-77aa'],
+  ['report lat', 'latest'],
+  ['report -o saved', 'saved-plan.json'],
+  ['hold ', 'pve1 pve2'],
+  ['hold pve1 p', 'p'],
+  ['hold --reason p', 'p'],
+  ['run --node ', 'pve1 pve2'],
+  ['run --stage n', 'nodes'],
+  ['run --stage=g', '--stage=guests'],
+  ['run --plan 0', '0123456789ab'],
+  ['plan diff 01', '0123456789ab'],
+  ['plan diff saved', 'saved-plan.json'],
+  ['check nonsense', 'nonsense'],
+  ['run ', '110 120 db nas network pihole pool:prod pool:prod/eu pve1 pve2 tag:dns tag:sql tag:web type:ct type:vm'],
+  ['plan pve2 11', '110'],
+  ['run tag:w', 'tag:web'],
+  ['run tag:web pool:prod/', 'pool:prod/eu'],
+  ['rehearse type:c', 'type:ct'],
+  ['explain root-s', 'root-space'],
+  ['explain reboot.dead', 'reboot.deadline'],
+  ['rollback ', 'pve1 pve2'],
+  ['rollback pve2 --package t', 'tzdata'],
+  ['rollback pve2 --package proxmox-kernel-6.17.4', 'proxmox-kernel-6.17.4-2-pve-signed'],
+  ['rollback pve1 --package ', 'curl'],
+  ['rollback --package cu', 'curl'],
+  ['devices ', 'network'],
+  ['updates ', '110 120 db nas network pihole pve1 pve2'],
+  ['why-not ', '110 120 db pihole pve1 pve2'],
+  ['reject curl 2 --machine n', 'nas network'],
+  ['run --schedule ', 'monthly nightly'],
+  ['-c other.yaml run --schedule ', 'other'],
 ];
 
-/** Runs and nodes as they would lie on a host. */
-async function onHost<T>(work: (root: string) => Promise<T>): Promise<T> {
-  const root = await mkdtemp(join(tmpdir(), 'proxroll-completion-'));
+const config = `
+schedules: { nightly: { schedule: [daily 03:00] }, monthly: { schedule: [sun 03:00] } }
+machines:
+  nas: { kind: linux, host: 192.0.2.5 }
+  network: { kind: unifi, host: 192.0.2.1, key: { env: KEY } }`;
+
+/** Returns the files of a node. The plan and the output of `config show` come from the program, because the completion parses them. */
+async function buildNodeFiles(): Promise<Readonly<Record<string, string>>> {
+  const pending = (name: string) => [{ name, from: '1', to: '2' }];
+  const nodes = { pve1: { pending: pending('curl') }, pve2: { pending: pending('tzdata'), newKernel: '6.17.4-2-pve' }, pve3: {} };
+  const program = await SimulatedProgram.make({ world: { nodes }, ownNode: 'pve1', config: '' });
+  assert.equal(await program.runs(), 0, program.log);
+  const showConfig = async (text: string): Promise<string> => {
+    program.config = text;
+    return (await program.calls(['config', 'show', '--json'])).out;
+  };
+  return {
+    'runs/20261122-0400-3fa9/plan.json': [...program.disk.files].find(([path]) => path.endsWith('/plan.json'))?.[1] ?? '',
+    'runs/20261129-0400-77aa/journal.jsonl': '',
+    'plans/01772337601320-0123456789ab.json': '{}',
+    'pve/nodes/pve1/lxc/110.conf': 'arch: amd64\nhostname: pihole\ntags: dns;web\n\n[before]\nhostname: previous\ntags: old\n',
+    'pve/nodes/pve2/qemu-server/120.conf': 'name: db\ntags: sql;web;$(true)\n',
+    'pve/user.cfg': 'user:root@pam:1:0::::::\npool:prod:Production:110::\npool:prod/eu::120::\n',
+    'saved-plan.json': '{}',
+    'config.json': await showConfig(config),
+    'other.json': await showConfig('schedules: { other: { schedule: [daily 03:00] } }'),
+  };
+}
+
+const nodeFiles = await buildNodeFiles();
+
+/** Stands in for the installed program. Any call other than `config show` is recorded as a completed line. */
+const recorder = `#!/bin/sh
+case "$*" in
+  '--config other.yaml config show --json') cat other.json ;;
+  'config show --json') cat config.json ;;
+  *) echo "$*" >>completed ;;
+esac
+`;
+
+const shells = {
+  bash: { command: 'bash --norc -i', render: renderBashCompletion, setup: `. ./_proxroll; bind '"\\t": insert-completions'` },
+  zsh: {
+    command: 'zsh -f -i',
+    render: renderZshCompletion,
+    setup: `fpath=($PWD $fpath); autoload -U compinit; compinit -u -D; zstyle ':completion:*' completer _all_matches _complete; zstyle ':completion:*' insert true`,
+  },
+};
+
+/** Returns the arguments with which the shell has called proxroll for each line. */
+function completeLines(shell: keyof typeof shells, lines: readonly string[]): readonly string[] {
+  const { command, render, setup } = shells[shell];
+  const root = mkdtempSync(join(tmpdir(), 'proxroll-completion-'));
   try {
-    for (const name of ['runs/20261122-0400-3fa9', 'runs/20261129-0400-77aa', 'nodes/pve1', 'nodes/pve2'])
-      await mkdir(join(root, name), { recursive: true });
-    await mkdir(join(root, 'plans'));
-    await writeFile(join(root, 'plans/01772337601320-0123456789ab.json'), '{}');
-    await mkdir(join(root, 'nodes/pve1/lxc'));
-    await writeFile(join(root, 'nodes/pve1/lxc/110.conf'), 'arch: amd64\nhostname: pihole\n\n[before]\nhostname: previous\n');
-    return await work(root);
+    const completion = render().replaceAll('/var/lib/proxroll/', `${root}/`).replaceAll('/etc/pve/', `${root}/pve/`);
+    for (const [path, text] of Object.entries({ ...nodeFiles, _proxroll: completion, 'bin/proxroll': recorder, setup })) {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), text, { mode: 0o755 });
+    }
+    // `script` runs the shell in a pseudo-terminal.
+    execFileSync('script', ['--quiet', '--command', command, '/dev/null'], {
+      cwd: root,
+      env: { PATH: `${root}/bin:/usr/bin:/bin`, HOME: root, TERM: 'xterm' },
+      input: `. ./setup\n${lines.map((line) => `proxroll ${line}\t\n`).join('')}exit\n`,
+      timeout: 300_000,
+    });
+    return readFileSync(join(root, 'completed'), 'utf8').trimEnd().split('\n');
   } finally {
-    await rm(root, { recursive: true });
+    rmSync(root, { recursive: true });
   }
 }
 
-const moved = (text: string, root: string) =>
-  text.replaceAll('/var/lib/proxroll/', `${root}/`).replaceAll('/etc/pve/nodes', `${root}/nodes`);
+for (const shell of ['bash', 'zsh'] as const)
+  test(`${shell} completes commands, options and their values`, { skip: skipUnlessInstalled(shell) }, () => {
+    const sortWords = (line: string) => line.split(' ').sort().join(' ');
+    const lines = cases.map(([typed]) => typed);
+    assert.deepEqual(
+      completeLines(shell, lines).map(sortWords),
+      cases.map(([typed, inserted]) => sortWords(typed.replace(/\S*$/, inserted))),
+    );
+  });
 
-for (const [line, offered] of cases)
-  test(`bash completes "${line}"`, () =>
-    onHost(async (root) => {
-      const script = `${moved(renderBashCompletion(), root)}
-read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll; printf '%s\\n' "\${COMPREPLY[@]}"`;
-      const { stdout } = await run('bash', ['-c', script, 'bash', line]);
-      assert.deepEqual(stdout.split('\n').filter(Boolean).sort(), [...offered].sort());
-    }));
+test('bash completes a run from the end of its id', () => {
+  assert.deepEqual(completeLines('bash', ['report 77aa']), ['report 20261129-0400-77aa']);
+});
 
-test('zsh loads the completion and offers commands, options, runs and nodes', { skip: skipUnlessInstalled('zsh') }, () =>
-  onHost(async (root) => {
-    const { renderZshCompletion: zshCompletion } = await import('../../docs/shell-completion.ts');
-    await writeFile(join(root, '_proxroll'), moved(zshCompletion(), root));
-    // The suggestions are recorded instead of displayed.
-    const script = `
-autoload -U compinit; fpath=('${root}' $fpath); compinit -u -D
-[[ \${_comps[proxroll]} == _proxroll ]] || exit 3
-_describe() { [[ $1 == -o ]] && shift; local list=$2; print -l -- "\${(@)\${(P)list}%%:*}" }
-compadd() { shift; print -l -- "\${(P@)1}" }
-_files() { print files }
-autoload +X -U _proxroll
-for line in 'proxroll hist' 'proxroll status --f' 'proxroll report x' 'proxroll hold x' 'proxroll run x' 'proxroll run --plan x' 'proxroll report -o x' 'proxroll run --stage x'; do
-  words=(\${(z)line}); CURRENT=\${#words}; print "[$line]"; _proxroll
-done`;
-    const { stdout } = await run('zsh', ['-f', '-c', script]);
-    const offered = (line: string) =>
-      (stdout.split(`[${line}]\n`)[1] ?? '')
-        .split(/\n(?=\[)/)[0]
-        ?.split('\n')
-        .filter(Boolean) ?? [];
-    assert.ok(offered('proxroll hist').includes('history') && offered('proxroll hist').includes('report'));
-    assert.ok(offered('proxroll status --f').includes('--follow'));
-    assert.deepEqual(offered('proxroll report x'), ['20261122-0400-3fa9', '20261129-0400-77aa', 'latest']);
-    assert.deepEqual(offered('proxroll run --plan x'), ['0123456789ab']);
-    assert.deepEqual(offered('proxroll run --stage x'), ['nodes', 'guests', 'machines', 'unifi', 'certificates', 'exporters']);
-    assert.deepEqual(offered('proxroll run x'), ['pve1', 'pve2', '110', 'pihole', 'type:ct', 'type:vm']);
-    assert.deepEqual(offered('proxroll hold x'), ['pve1', 'pve2']);
-    assert.deepEqual(offered('proxroll report -o x'), ['files']);
-  }),
-);
-
-test('the shipped completions have no syntax errors', { skip: skipUnlessInstalled('zsh') }, async () => {
-  await run('bash', ['-n', join(folder, 'proxroll')]);
-  await run('zsh', ['-n', join(folder, '_proxroll')]);
+test('the shipped completions have no syntax errors', { skip: skipUnlessInstalled('zsh') }, () => {
+  execFileSync('bash', ['-n', join(folder, 'proxroll')]);
+  execFileSync('zsh', ['-n', join(folder, '_proxroll')]);
 });
