@@ -38,25 +38,6 @@ function getJsonSchema(): JsonSchema {
   return cachedJsonSchema;
 }
 
-/** Returns the names and values that come from the schema and not from a user: keys, choices and defaults. */
-export function listSchemaWords(): readonly string[] {
-  const listWords = ({
-    properties = {},
-    additionalProperties,
-    items,
-    oneOf = [],
-    anyOf = [],
-    ...schema
-  }: JsonSchema): readonly string[] => [
-    ...Object.keys(properties),
-    ...[...(schema.enum ?? []), schema.const].filter((value) => typeof value === 'string'),
-    ...[...Object.values(properties), additionalProperties, items, ...oneOf, ...anyOf].flatMap((child) =>
-      typeof child === 'object' ? listWords(child) : [],
-    ),
-  ];
-  return [...listWords(getJsonSchema()), JSON.stringify(configSchema.parse({}))];
-}
-
 /** Returns every key in schema order. A group comes before its keys. */
 export function listConfigKeys(): readonly ConfigKeyInfo[] {
   cachedKeys ??= listKeysBelow([], getJsonSchema(), configSchema.parse({}));
@@ -105,6 +86,15 @@ function describeRange({ minimum, maximum }: JsonSchema): string {
  * @param config The configuration as parsed so far. It is needed because the keys of a machine depend on its `kind`.
  */
 export function listAllowedConfigKeys(path: readonly string[], config: unknown): readonly string[] {
+  return [...new Set(listSchemasAtPath(path, config).flatMap(({ properties = {} }) => Object.keys(properties)))];
+}
+
+/** Returns the fixed words among which the setting at this path chooses. */
+export function listConfigChoices(path: readonly string[], config: unknown): readonly string[] {
+  return listSchemasAtPath(path, config).flatMap((schema) => schema.enum ?? schema.const ?? []);
+}
+
+function listSchemasAtPath(path: readonly string[], config: unknown): readonly JsonSchema[] {
   let variants = listSchemaVariants(getJsonSchema(), config);
   let value = config;
   for (const part of path) {
@@ -114,7 +104,7 @@ export function listAllowedConfigKeys(path: readonly string[], config: unknown):
       return child === undefined ? [] : listSchemaVariants(child, value);
     });
   }
-  return [...new Set(variants.flatMap(({ properties = {} }) => Object.keys(properties)))];
+  return variants;
 }
 
 /** Returns the union members that match the value's `kind`, or all members if it has none. */

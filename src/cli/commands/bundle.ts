@@ -17,7 +17,7 @@ export function addSupportBundleCliCommand(program: Command, session: CliSession
       const run = await actions.findRun(name);
       const { files, taken } = buildSupportBundle({
         run,
-        files: omitGeneratedReports(await actions.readRunFiles(run)),
+        files: omitDerivedFiles(await actions.readRunFiles(run)),
         config: await session.config(),
         version: environment.version,
         redact: (text) => actions.redact(text),
@@ -29,12 +29,12 @@ export function addSupportBundleCliCommand(program: Command, session: CliSession
       session.print(`Written: ${file}, with ${files.map(({ path }) => path.slice(run.length + 1)).join(', ')}`);
       session.print(formatRedactionCounts(taken));
       session.printNotice(
-        'Unpack and review the archive before you share it. It may still contain private data that proxroll cannot recognise.',
+        'Unpack and review the archive before you share it. It names your nodes and packages, and has versions, VMIDs and times.',
       );
     });
 }
 
-/** The HTML and JSON reports are generated from the journal, so they would add nothing to the bundle. */
-function omitGeneratedReports(files: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(files).filter(([name]) => name !== 'report.html' && name !== 'report.json'));
+/** The HTML and JSON reports are generated from the journal, and `doing.json` only feeds a progress bar. They would add nothing. */
+function omitDerivedFiles(files: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(files).filter(([name]) => !['report.html', 'report.json', 'doing.json'].includes(name)));
 }

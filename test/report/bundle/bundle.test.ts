@@ -93,8 +93,8 @@ test('replaces each guest name, address and user-written text with a consistent 
   assert.doesNotMatch(text, /\(db\)|"db"|10\.0\.0\.12|fd00:12|ops@example|payroll|ask Jo/);
   assert.match(text, /\[address 1\] again/);
   assert.deepEqual(
-    made.taken.find(({ what }) => what === 'e-mail address'),
-    { what: 'e-mail address', times: 1, different: 1 },
+    made.taken.find(({ what }) => what === 'address'),
+    { what: 'address', times: 4, different: 3 },
   );
 });
 
@@ -109,7 +109,7 @@ test('redacts a name or user-written text that is quoted or split across lines',
   const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');
   const made = bundled(reported, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
   assert.doesNotMatch(textOf(made), /Ada|knows|\bBo\b|has said|\(db\)/);
-  assert.equal(made.taken.find(({ what }) => what === 'user-written text')?.different, 2);
+  assert.match(textOf(made), /held by \/etc\/proxroll\/hold: (\[text \d+\])"[^]*\/etc\/proxroll\/hold:\s+\1\n/);
 });
 
 for (const why of [
@@ -128,7 +128,7 @@ for (const why of [
       }),
     );
     assert.doesNotMatch(text, /payroll|alice/);
-    assert.match(text, /: \[user-written text 1\]/);
+    assert.match(text, /: \[text \d+\]/);
   });
 
 test('lists the redactions in the archive and removes known secrets', () => {
@@ -136,7 +136,7 @@ test('lists the redactions in the archive and removes known secrets', () => {
   assert.doesNotMatch(textOf(made), /is known/);
   assert.match(
     made.files.find(({ path }) => path === `${run}/taken-out.txt`)?.text ?? '',
-    /^removed: configured secret, 1 distinct value in 1 place$/m,
+    /^removed: name, \d+ distinct values in \d+ places$/m,
   );
 });
 
@@ -149,7 +149,7 @@ test('redacts guest names in log file names, and configured hosts', () => {
   ];
   const made = bundled(reported, { [`upgrade-ct-110-${name}.log`]: 'done' }, { machines: { nas: { kind: 'omv', host: 'nas.home.arpa' } } });
   assert.doesNotMatch(textOf(made), /payroll|home\.arpa/i);
-  assert.match(textOf(made), /see upgrade-ct-110\.log in .*\n.*deb\.debian\.org/);
+  assert.match(textOf(made), /see \[name \d+\] in the run's folder.*\n.*deb\.debian\.org/);
   assert.ok(made.files.some(({ path }) => path === `${run}/upgrade-ct-110.log`));
   assert.ok(createTarArchive(made.files, beganAtMs).length > 0);
 });
@@ -157,16 +157,20 @@ test('redacts guest names in log file names, and configured hosts', () => {
 const logOf = (lines: readonly string[], reported: readonly TimedEvent[] = untilPaused) =>
   bundled(reported, { 'upgrade-pve2.log': lines.join('\n') })
     .files.find(({ path }) => path.endsWith('.log'))
-    ?.text.split('\n');
+    ?.text.replaceAll(/ \d+\]/g, ']')
+    .split('\n');
 
 test('removes host names that the configuration does not know', () => {
   const rows = [
-    ['Get:1 http://aptcache:3142/debian trixie InRelease', 'Get:1 http://[address 1]:3142/debian trixie InRelease'],
-    ["Temporary failure resolving 'aptcache'", "Temporary failure resolving '[address 1]'"],
-    ['Could not connect to proxy.smith.family:3142', 'Could not connect to [address 2]:3142'],
-    ['proxy.smith.family is down', '[address 2] is down'],
-    ['ssh: connect to host vault port 22', 'ssh: connect to host [address 3] port 22'],
-    ['relayhost = Mail.Example.DE, nas.fritz.box.', 'relayhost = [address 4], [address 5].'],
+    ['Get:1 http://aptcache:3142/debian trixie InRelease', 'Get:1 [address] trixie InRelease'],
+    ["Temporary failure resolving 'aptcache'", "Temporary failure resolving '[name]'"],
+    ['Could not connect to proxy.smith.family:3142', 'Could not connect to [name]:3142'],
+    ['backup.local is down', '[name] is down'],
+    ['ssh: connect to host vault port 22', 'ssh: connect to host [name] port 22'],
+    ['host = Mail.Example.DE, nas.fritz.box.', 'host = [name], [name].'],
+    ['cannot read /backup/mail or http://deb.debian.org/backup', 'cannot read [path] or [address]'],
+    ['fe80::1 and 02:00:11:00:53:01 are down since 04:00:12', '[address] and [address] are down since 04:00:12'],
+    ['call 5550100123 or 倉庫', 'call [name] or [name]'],
   ];
   assert.deepEqual(
     logOf(rows.map(([line = '']) => line)),
@@ -174,14 +178,49 @@ test('removes host names that the configuration does not know', () => {
   );
 });
 
-test('keeps public repositories, and names of files, units and packages', () => {
+test('keeps public repositories, nodes, and the errors of apt and dpkg', () => {
   const lines = [
     'Get:1 http://deb.debian.org/debian and https://enterprise.proxmox.com/debian/pve',
-    'libc.so.6 libfoo.so zfs.ko.xz changelog.Debian.gz postinst.sh main.cf QemuServer.pm ssh.service initrd.img python3.13 docker.io',
-    'no connection to pve2, pve-container@101.service, started by root@pam',
+    'E: Sub-process /usr/bin/dpkg returned an error code (1)',
+    'failed to write (No space left on device)',
+    'no connection to pve2, started by root@pam',
   ];
-  assert.deepEqual(logOf(lines.slice(0, 2)), lines.slice(0, 2));
-  assert.match(logOf(lines)?.[2] ?? '', /^no connection to pve2, .* started by root@pam$/);
+  assert.deepEqual(logOf(lines), lines);
+});
+
+test('removes a name that is an ordinary word from messages, but not from codes', () => {
+  const guests = [{ vmid: 101, kind: 'qemu', name: 'backup', tags: ['reboot'] }];
+  const plan = { tracks: [{ node: 'pve2', steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', why: 'backup is down' }] }] };
+  const text = textOf(bundled([], { 'snapshot.json': JSON.stringify({ guests }), 'plan.json': JSON.stringify(plan) }));
+  assert.match(text, /"name":"\[name 1\]","tags":\["\[name 2\]"\]/);
+  assert.match(text, /"id":"pve\/pve2\/reboot","kind":"reboot","why":"\[name 1\] is down"/);
+});
+
+test('drops an unknown field, an unknown file and a torn line, even if they hold only numbers and public words', () => {
+  const files = {
+    'journal.jsonl': '{"seq":1,"doorCode":4711,"later":{"why":"the disk is full"}}\n{"seq":2,"event":{"why":"the mail',
+    'notes.txt': 'the backup is late',
+  };
+  assert.deepEqual(bundled([], files).files.slice(0, 2), [
+    { path: `${run}/journal.jsonl`, text: '{"seq":1,"[field 1]":"[text 1]","[field 2]":"[text 2]"}\n"[text 3]"\n' },
+    { path: `${run}/name-1`, text: '[file 1]\n' },
+  ]);
+});
+
+test('keeps the keys, choices, numbers and times of the configuration, but no name that equals a key', () => {
+  const settings = {
+    reboot: 'always',
+    windows: ['sun 04:00-08:00'],
+    machines: { reboot: { kind: 'linux', host: 'always', port: 2222 } },
+    guests: { policy: { 'tag:all': 'leave' } },
+  };
+  const { files } = bundled([], {}, settings);
+  const config = JSON.parse(files.find(({ path }) => path.endsWith('/config.json'))?.text.replaceAll(/ \d+\]/g, ']') ?? '');
+  const { kind, host, port } = config.machines['[name]'];
+  assert.deepEqual(
+    [config.reboot, config.windows, config.guests.policy['tag:[name]'], kind, host, port],
+    ['always', ['sun 04:00-08:00'], 'leave', 'linux', '[name]', 2222],
+  );
 });
 
 test('removes the logins of people from the journal and from texts', () => {
@@ -194,8 +233,8 @@ test('removes the logins of people from the journal and from texts', () => {
     }),
   );
   assert.doesNotMatch(text, /jsmith|anna|rg@pve|jö/);
-  assert.match(text, /"by":"\[login 1\] from \[address \d\]"/);
-  assert.match(text, /cancelled by\n {2}\[login 1\]; held by \[login 3\]\./);
+  assert.match(text, /"by":"\[text \d+\]"/);
+  assert.match(text, /cancelled by\n {2}\[name \d+\]; held by \[address \d+\]\./);
 });
 
 test('removes names, ssh logins and hosts of patched guests from the configuration', () => {
@@ -237,7 +276,10 @@ test('removes the name of a guest from the calls of its hooks', () => {
   const guest = { vmid: 201, kind: 'qemu', node: 'pve2', tags: [] } as const;
   const subject = { kind: 'guest', title: 'vm 201 (payroll)', name: 'payroll', turn: 'pve2', guest } as const;
   const call = { hook: 'drain', phase: 'before', subject, command: ['/a'], timeoutMs: 1 };
-  const files = { 'call.json': JSON.stringify(call), 'log.txt': 'on pve1: PROXROLL_KIND=guest PROXROLL_NAME=payroll PROXROLL_VMID=201 /a' };
+  const files = {
+    'plan.json': JSON.stringify({ call }),
+    'report.txt': 'on pve1: PROXROLL_KIND=guest PROXROLL_NAME=payroll PROXROLL_VMID=201 /a',
+  };
   assert.doesNotMatch(textOf(bundled([], files)), /payroll/);
 });
 
@@ -248,5 +290,5 @@ test('removes who rejected a version and why', () => {
     bundled([[1521, { type: 'warned', subject: 'pve1', headline, advice: '' }]], { 'snapshot.json': JSON.stringify({ rejections }) }),
   );
   assert.doesNotMatch(text, /payroll|carol/);
-  assert.match(text, /rejected: bash 5\.3 \(\[user-written text \d\]\)/);
+  assert.match(text, /rejected: bash 5\.3 \(\[text \d+\]\)/);
 });
