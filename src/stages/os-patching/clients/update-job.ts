@@ -2,7 +2,7 @@
  * Runs the administrator's `update` command as a background job, with or without systemd. The job keeps its files on disk rather than in
  * `/run`, so that even after a restart of the machine it is known that the command was started.
  */
-import { formatAptPreferences } from '../../../clients/apt/pins.ts';
+import { encodeAptPreferences, printAptPreferencesFunction } from '../../../clients/apt/pins.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
 import { createUnparsableOutputError, textQuery, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
@@ -73,6 +73,7 @@ const isRunningFunction = `is_running() { pid=$(readlink "$1/pid") && tr '\\000'
  * never reads the job's folder by itself, so a crash leaves no pin in force.
  */
 export const startUpdateJobScript = `${isRunningFunction}
+${printAptPreferencesFunction}
 umask 077; code=$(cat) job=$1 unit=proxroll-update-\${1##*/}
 [ ! -L "$job/pid" ] || exit 0
 [ -n "$code" ] || { echo 'the update command did not arrive on stdin' >&2; exit 1; }
@@ -85,7 +86,9 @@ mkdir -p "$job" && save supervise "$3" && save command "$code" || exit 1
 [ -z "$5" ] || save recipe "$5" || exit 1
 if [ -n "$4" ]; then
   own=; eval "$(apt-config shell own Dir::Etc::Preferences/f)"
-  save preferences "$4$([ ! -f "$own" ] || cat "$own")" || exit 1
+  pins=$(print_pins "$4") && save preferences "$pins
+
+$([ ! -f "$own" ] || cat "$own")" || exit 1
   save apt.conf "$([ ! -f "$APT_CONFIG" ] || cat "$APT_CONFIG")
 Dir::Etc::Preferences \\"$job/preferences\\";" || exit 1
 fi
@@ -126,7 +129,7 @@ export function startUpdateJobCommand({ run, command, timeoutS, pins = [] }: Upd
   const recipe = findRecipeCall(command);
   // The shell reads the recipe instead of executing its file, because `/var` may be mounted with `noexec`.
   const code = recipe === undefined ? command : `exec sh ${posixQuoteAll([`${folder}/recipe`, ...recipe.arguments])}`;
-  const scriptArguments = [folder, `${timeoutS}`, supervisorScript, formatAptPreferences(pins), recipe?.script ?? ''];
+  const scriptArguments = [folder, `${timeoutS}`, supervisorScript, encodeAptPreferences(pins), recipe?.script ?? ''];
   return {
     ...mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startUpdateJobScript, 'start-update', ...scriptArguments),
     stdin: code,

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { upgradeSimulationQuery } from '../../../../src/clients/apt/simulation.ts';
 import { runCommandOrThrow, type HostShell } from '../../../../src/clients/core/command.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
+import type { WithheldVersion } from '../../../../src/model/packages/package-set.ts';
 import { startUpdateJobCommand, updateJobStateQuery } from '../../../../src/stages/os-patching/clients/update-job.ts';
 import { skipWithoutApt, withPrivateAptRoot } from '../../../clients/apt/private-root.ts';
 
@@ -17,9 +18,9 @@ const packages = {
 };
 const pins = [{ package: 'docker-ce', version: '*29.0*', cause: 'rejected', reason: '' }] as const;
 
-async function startJob(shell: HostShell, root: string, command: string) {
+async function startJob(shell: HostShell, root: string, command: string, jobPins: readonly WithheldVersion[] = pins) {
   const [run, parent] = [`pins-${root.slice(-6)}`, `${root}/jobs`];
-  await runCommandOrThrow(shell, startUpdateJobCommand({ run, command, timeoutS: 600, pins }, parent));
+  await runCommandOrThrow(shell, startUpdateJobCommand({ run, command, timeoutS: 600, pins: jobPins }, parent));
   const read = () => runQuery(shell, updateJobStateQuery(run, parent));
   const waitForEnd = async () => {
     while ((await read()).kind === 'working') await delay(200);
@@ -35,6 +36,13 @@ describe('the pins of an update command', { skip, concurrency: true }, () => {
       const { folder, waitForEnd } = await startJob(shell, root, `sh ${root}/update.sh`);
       assert.deepEqual(await waitForEnd(), { kind: 'exited', exitCode: 0, output: ['curl'] });
       assert.equal(readFileSync(`${folder}/apt.conf`, 'utf8'), '');
+    }));
+
+  test('may be as many as the list of rejections allows', () =>
+    withPrivateAptRoot(packages, async (shell, root) => {
+      const others = Array.from({ length: 1999 }, (_, index) => ({ ...pins[0], package: `libexample-package-${index}` }));
+      const { waitForEnd } = await startJob(shell, root, `apt-get -s dist-upgrade | awk '/^Inst/ { print $2 }'`, [...others, ...pins]);
+      assert.deepEqual(await waitForEnd(), { kind: 'exited', exitCode: 0, output: ['curl'] });
     }));
 
   test("do not bind the machine's apt after a crash", () =>
