@@ -3,12 +3,13 @@ import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
-import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
 import { maskOldDocument } from '../../model/secrets/old-documents.ts';
 import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
+import { wrapText } from '../../report/terminal/text-layout.ts';
 import type { RunRequest } from '../../engine/lifecycle/run-request.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
 import { listClosedWindowFindings } from '../../engine/safety/time-left.ts';
@@ -58,6 +59,8 @@ interface PlanOptions extends NodeAndStageFilterOptions {
   readonly json?: true;
 }
 
+const unrefreshedListsNote = 'The package lists were not refreshed, so a machine with nothing to do may have updates.';
+
 async function showPlan(
   session: CliSession,
   targets: readonly string[],
@@ -67,8 +70,12 @@ async function showPlan(
   const actions = await session.connect();
   const blockingRun = await findBlockingRun(actions);
   // If there is an unfinished run, the package lists are not refreshed here, because that run refreshes them itself.
-  const refreshOption =
-    blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatPackageListRefreshNotice(machines)) } : {};
+  let isRefreshed = false;
+  const onRefresh = (machines: number): void => {
+    isRefreshed = true;
+    session.printNotice(formatPackageListRefreshNotice(machines));
+  };
+  const refreshOption = blockingRun === undefined ? { onRefresh } : {};
   const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
   // A closed maintenance window is only a warning here, because the plan can be approved now and executed later.
@@ -92,6 +99,8 @@ async function showPlan(
   else {
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
+    if (blocked && !isRefreshed && plan.skippedMachines.some(isSkippedAsUpToDate))
+      session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
     printNextScheduledRun(session, await describeNextScheduledRun(session));
     if (!blocked && !isEmptyPlan(plan))
       session.print(
@@ -127,7 +136,7 @@ async function showPlanDiff(session: CliSession, first: string, second: string, 
 async function loadPlanArgument(session: CliSession, name: string): Promise<Plan> {
   if (name === 'now') return (await (await session.connect()).plan({ nodes: [] })).plan;
   if (digestPattern.test(name)) {
-    const plan = await (await session.connect()).readSavedPlan(name);
+    const plan = await (await session.connectForRecords()).readSavedPlan(name);
     if (plan === undefined)
       throw new CommandRefusedError(`there is no plan ${name} on this node`, '', 'give a file written by: proxroll plan --json');
     return plan;
