@@ -322,7 +322,7 @@ test('pauses a run even when the configuration is invalid', async () => {
 
 const nowhere = (code: string) => () => Promise.reject(Object.assign(new Error(`${code}: no such thing, open 'x'`), { code, path: 'x' }));
 const namedFiles: readonly [argv: string, environment: Partial<CliEnvironment>, err: RegExp][] = [
-  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: specify the id \(digest\) of a plan, "now"/],
+  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: specify the digest of a plan, "now"/],
   ['plan diff x now', { readText: nowhere('EISDIR') }, /^proxroll: x is a folder, not a file\n/],
   ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: its folder does not exist\n/],
   ['report --html -o x', { writeText: nowhere('EACCES') }, /^proxroll: x cannot be written: permission denied\n/],
