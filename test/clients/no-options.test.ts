@@ -283,6 +283,7 @@ const makers = new Set([
     'readOnlyCommand',
     'mutatingCommand',
     'runCommandOrThrow',
+    'runConfiguredCommand',
     'runQuery',
     'runQueryList',
     'runQueries',
