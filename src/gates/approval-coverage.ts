@@ -10,7 +10,7 @@ import { listPlannedInterruptions } from '../model/plan/planned-interruptions.ts
 import { limitPossibleRestarts } from '../model/plan/possible-restarts.ts';
 import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import { addHookCommandHashes } from '../model/run/hook-secrets.ts';
-import { listPlanWidenings } from './plan-revision.ts';
+import { listDroppedDrains, listPlanWidenings } from './plan-revision.ts';
 import { wholeRunSubject } from '../model/run/hook.ts';
 
 export type ApprovalSettings = Pick<Config, 'on_repository_change'> & Partial<Pick<Config, 'drain'>>;
@@ -22,9 +22,10 @@ export function listUnapprovedWork(approved: Plan, plan: Plan, config: ApprovalS
   const withHashes = (one: Plan): Plan => ({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
   const admitted = withHashes(translateLegacyNodePlans(approved, plan));
   const revised = withHashes(limitPossibleRestarts(plan, approved));
-  const widenings = listPlanWidenings({ admitted, revised, config });
+  const widenings = listPlanWidenings({ admitted, revised });
   const work = [
     ...widenings.filter(({ kind }) => kind === 'scope'),
+    ...listDroppedDrains(approved, revised, config),
     ...(revised.machines ?? []).flatMap((turn) => compareMachineTurn(admitted.machines ?? [], turn)),
     ...listDroppedHooks(admitted, revised),
     ...listChangedPlanDetails(admitted, revised, acceptsOtherUpdates).map(({ about, what }) => ({ subject: about, what })),

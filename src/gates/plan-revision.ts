@@ -7,7 +7,7 @@ import type { Config } from '../config/schema.ts';
 import { formatCephDaemon } from '../model/cluster/ceph.ts';
 import { diffPackageSets, emptyPackageSet, isPackageSubset } from '../model/packages/package-set.ts';
 import { describeGuestDisruption, isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
-import { getDrainScope, type DrainScope } from '../model/plan/drain-scope.ts';
+import { getDrainScope } from '../model/plan/drain-scope.ts';
 import { translateLegacyNodePlans } from '../model/plan/legacy-node-plans.ts';
 import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
 import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
@@ -58,7 +58,7 @@ export type PlanRevisionVerdict =
 
 export function admitPlanRevision(request: PlanRevisionRequest): PlanRevisionVerdict {
   const { run, config } = request;
-  const widenings = listPlanWidenings(request);
+  const widenings = [...listPlanWidenings(request), ...listDroppedDrains(request.admitted, request.revised, config)];
   const refused = widenings.filter(({ kind }) =>
     kind === 'packages' ? !mayInstallOtherPackages(run, config) : isRunBoundToPlan(run, config),
   );
@@ -100,8 +100,7 @@ export function listPlanWidenings({
   admitted,
   revised,
   withdrawnOn,
-  config,
-}: Pick<PlanRevisionRequest, 'admitted' | 'revised' | 'withdrawnOn'> & { readonly config: DrainSetting }): readonly PlanWidening[] {
+}: Pick<PlanRevisionRequest, 'admitted' | 'revised' | 'withdrawnOn'>): readonly PlanWidening[] {
   const admittedTurns = new Map(listTurns(admitted).map((turn) => [turn.node, turn]));
   // A guest counts as announced for the whole run, because the run itself may move it to a node that is patched later.
   const announced = listTurns(admitted).flatMap(listDisruptedGuests);
@@ -118,35 +117,25 @@ export function listPlanWidenings({
       })),
     ];
   });
-  return [
-    ...inTurns,
-    ...listDroppedDrains(admitted, revised, config),
-    ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? []),
-  ];
+  return [...inTurns, ...(revised.hooks?.flatMap((hook) => listHookWidenings(hook, admitted)) ?? [])];
 }
 
-function listDroppedDrains(admitted: Plan, revised: Plan, config: DrainSetting): readonly PlanWidening[] {
-  const { nodePlans } = translateLegacyNodePlans(admitted, revised);
+/** A drain protects guests from the upgrade, so it may be dropped only together with a package or the reboot that may have been its reason. */
+export function listDroppedDrains(admitted: Plan, revised: Plan, { drain }: DrainSetting): readonly PlanWidening[] {
+  const translated = translateLegacyNodePlans(admitted, revised);
+  const dropsDrain = (turn: NodePlan): boolean => {
+    const [old, narrowed] = [admitted, translated].map(({ nodePlans }) => nodePlans.find(({ node }) => node === turn.node));
+    if (old?.drained !== true || narrowed === undefined) return false;
+    if (!isPackageSubset(old.set, turn.set) || (restartsMachine(old) && !restartsMachine(turn))) return false;
+    // A drain also moves behind the upgrade if the reboot comes into doubt, and a drain of the HA guests ends with the last of them. Only
+    // the setting tells these cases apart.
+    const isTurnedOff = drain === 'when-rebooting' && !turn.drained;
+    if (getDrainScope(narrowed.steps) === 'all') return isTurnedOff || getDrainScope(turn.steps) !== 'all';
+    return isTurnedOff && old.guests.some(({ method }) => method === 'ha-manager');
+  };
   return revised.nodePlans
-    .filter((turn) => nodePlans.some((old) => old.node === turn.node && dropsDrain(old, turn, config)))
+    .filter(dropsDrain)
     .map(({ node }) => ({ kind: 'scope', subject: node, what: 'is no longer drained before the upgrade' }));
-}
-
-/**
- * A drain protects guests from the upgrade, so it may be dropped only together with a package or the reboot that may have been its reason. A
- * drain of the HA guests also ends with the node's last HA guest, which only the setting tells apart.
- */
-function dropsDrain(old: NodePlan, turn: NodePlan, { drain }: DrainSetting): boolean {
-  if (!isPackageSubset(old.set, turn.set) || (restartsMachine(old) && !restartsMachine(turn))) return false;
-  const [before, after] = [getDrainScopeBeforeUpgrade(old), getDrainScopeBeforeUpgrade(turn)];
-  if (before === 'ha') return after === 'none' && drain === 'when-rebooting' && old.guests.some(({ method }) => method === 'ha-manager');
-  // A reboot that has come into doubt postpones the drain too, whatever the setting.
-  const remaining = drain === 'when-rebooting' ? after : getDrainScope(turn.steps);
-  return before === 'all' && remaining !== 'all';
-}
-
-function getDrainScopeBeforeUpgrade({ drained, steps }: NodePlan): DrainScope {
-  return drained ? getDrainScope(steps) : 'none';
 }
 
 function listTurns({ nodePlans, machines = [] }: Plan): readonly Turn[] {
