@@ -244,8 +244,9 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       ),
     readControlRequest: () => readPendingPauseOrCancel(store),
     sendControlRequest: async (request) => {
-      if (!(await runQuery(localShell, proxrollServiceStateQuery)).active) return 'idle';
-      return (await sendControlRequest(store, request, caller)) ? 'delivered' : 'cancelled';
+      const { active, invocation } = await runQuery(localShell, proxrollServiceStateQuery);
+      if (!active) return 'idle';
+      return (await sendControlRequest(store, request, caller, invocation)) ? 'delivered' : 'cancelled';
     },
     guests: async (vmids) => {
       const readOnly = toReadOnlyRuntime(runtime);
@@ -266,8 +267,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     turnPageOn: () => enableAndVerifyWebUi(localShell, runtime.ports.http, runtime.config.web_address),
     turnPageOff: () => disableWebUi(localShell),
     cancel: async () => {
-      const isRunning = await isServiceActive();
-      if (isRunning) await sendControlRequest(store, 'stop', caller);
+      const { active: isRunning, invocation } = await runQuery(localShell, proxrollServiceStateQuery);
+      if (isRunning) await sendControlRequest(store, 'stop', caller, invocation);
       const unfinished = (await findUnfinishedRun(store)) ?? (await findRunAwaitingRollback(store));
       findEndedRun = () => Promise.resolve(unfinished?.run);
       if (isRunning) return 'accepted';

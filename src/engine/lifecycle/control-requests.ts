@@ -20,6 +20,10 @@ const controlRequests = ['pause', 'pause-between', 'stop', 'cancel'] as const;
  */
 export type ControlRequest = (typeof controlRequests)[number];
 
+/**
+ * The file has the request, the user, and the reason of a refusal, each with a line break. The service's invocation follows without one,
+ * so that a service of release 0.5.0 or older does not take it for a reason.
+ */
 const path = 'control';
 const maxNameLength = 100;
 
@@ -27,13 +31,32 @@ const maxNameLength = 100;
  * Stores a request for the run.
  *
  * @param by - The requesting user, if known.
+ * @param invocation - systemd's id for the start of the service that is active, or the empty string.
  * @returns False if a pause was requested for a run that is already being cancelled.
  */
-export async function sendControlRequest(store: StateStore, request: ControlRequest, by?: string): Promise<boolean> {
+export async function sendControlRequest(store: StateStore, request: ControlRequest, by?: string, invocation = ''): Promise<boolean> {
   const pending = await readControlRequest(store);
   if (endsRun(pending) && !endsRun(request)) return false;
-  if (pending !== 'cancel') await store.write(path, `${request}\n${by === undefined ? '' : `${by}\n`}`);
+  if (pending !== 'cancel')
+    await store.write(path, `${request}\n${by === undefined && invocation === '' ? '' : `${by ?? ''}\n`}${invocation}`);
+  else if (invocation !== '') await store.write(path, `${await readCancellationLines(store)}${invocation}`);
   return true;
+}
+
+/** A cancellation that is under way keeps its user and its reason. */
+async function readCancellationLines(store: StateStore): Promise<string> {
+  const [, by = '', ...reason] = (await store.read(path))?.split('\n').slice(0, -1) ?? [];
+  return ['cancel', by, ...reason, ''].join('\n');
+}
+
+/** Returns whether the stored request ends the run, and the start of the service to which it was sent, if any was active. */
+export async function readAddressedRequest(
+  store: StateStore,
+): Promise<{ readonly endsRun: boolean; readonly invocation?: string } | undefined> {
+  const text = await store.read(path);
+  if (text === undefined) return undefined;
+  const invocation = text.split('\n').slice(2).at(-1) ?? '';
+  return { endsRun: endsRun(parseControlRequest(text)), ...(invocation === '' ? {} : { invocation }) };
 }
 
 /**
@@ -59,10 +82,13 @@ export async function readCancelRequest(store: StateStore): Promise<{ readonly b
   return wish === 'cancel' ? requester : undefined;
 }
 
-/** Unrecognised file content counts as `pause`, which is the safest interpretation. */
 export async function readControlRequest(store: StateStore): Promise<ControlRequest | 'nothing'> {
   const text = await store.read(path);
-  if (text === undefined) return 'nothing';
+  return text === undefined ? 'nothing' : parseControlRequest(text);
+}
+
+/** Unrecognised file content counts as `pause`, which is the safest interpretation. */
+function parseControlRequest(text: string): ControlRequest {
   return controlRequests.find((request) => request === text.split('\n')[0]?.trim()) ?? 'pause';
 }
 

@@ -6,7 +6,6 @@ import { PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
-import { clearControlRequest } from './control-requests.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
 import { clearLastStartAttemptForRun } from './last-start.ts';
 import { acquireClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
@@ -44,9 +43,6 @@ export async function resumeRun(
   if (purpose === 'resume') assertKnownSteps(journal, runtime.stages);
   journal.listen(options.onEvent);
   await deleteUsedApproval(runtime, unfinished, options.trigger);
-  // Resuming a paused run clears the pause request. If the run was interrupted instead, the request is kept, because the run has not
-  // handled it yet.
-  if (unfinished.phase === 'paused' && purpose === 'resume') await clearControlRequest(store);
   let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
   try {
     ready = await waitForClusterAndLock(runtime, options.stop, journal, formatRetryCommand(purpose));

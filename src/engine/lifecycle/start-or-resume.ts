@@ -5,7 +5,8 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { StateStore } from '../../ports/store.ts';
 import type { RunOptions, RunExecutionResult } from './execute-run.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
-import { clearControlRequest, readCancelRequest, readControlRequest } from './control-requests.ts';
+import { readCancelRequest, readControlRequest } from './control-requests.ts';
+import { discardEarlierRequest } from './earlier-request.ts';
 import { saveLastStartAttempt } from './last-start.ts';
 import { releaseLeftoverClusterLock } from './cluster-lock.ts';
 import { removeStaleResumeMarker, findUnfinishedRun } from '../journal/stored-runs.ts';
@@ -56,6 +57,7 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
   if (localLock === 'busy') return { kind: 'busy', holder: localLockHolderDescription };
   try {
     const startedAtMs = ports.clock.now();
+    await discardEarlierRequest(runtime);
     const turn = await takeScheduleTurn(runtime, options.trigger);
     if (turn.kind === 'not-due') return turn;
     const schedule = options.trigger.kind === 'timer' ? turn.schedule : findSchedule(runtime.config, options.schedule ?? '')?.settings;
@@ -84,7 +86,6 @@ async function startOrResumeLocked(
   heldUp: readonly string[] | undefined,
 ): Promise<RunExecutionResult> {
   const { store } = runtime.ports;
-  const hasEarlierRequest = (await readControlRequest(store)) !== 'nothing';
   const undrain = await readAndClearUndrainRequest(store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
   const hold = await readClusterHoldForScheduledRun(trigger, runtime);
@@ -119,8 +120,6 @@ async function startOrResumeLocked(
   const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(scheduled) : scheduled;
   const admitted = await withApprovedVersions(await withKernelPolicy(timed, trigger, unfinished), trigger, unfinished);
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');
-  // A request left over from an earlier run must not affect this run. One that has arrived since this start began is meant for it.
-  if (hasEarlierRequest) await clearControlRequest(store);
   if (trigger.kind === 'timer') return beginPatchRun(admitted, options);
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);

@@ -32,3 +32,11 @@ for (const [request, outcome] of [
     harness.after(100, () => sendControlRequest(store, request));
     assert.deepEqual([await start(), countReboots()], [outcome, 0]);
   });
+
+for (const earlier of ['stop', 'cancel', 'pause'] as const)
+  test(`a cancellation in the first moment of a start is not lost behind an earlier run's request to ${earlier}`, async () => {
+    const { harness, store, start, countReboots } = await prepareRun({ kind: 'timer' });
+    await harness.drive(sendControlRequest(store, earlier));
+    harness.after(1, () => sendControlRequest(store, 'stop'));
+    assert.deepEqual([await start(), countReboots()], ['wait-cancelled', 0]);
+  });

@@ -1,0 +1,29 @@
+/** Discards a control request that an earlier start of the service has left behind, so that any later one is meant for this start. */
+import { tryQuery } from '../../clients/core/query.ts';
+import { proxrollServiceStateQuery } from '../../clients/linux/proxroll-units.ts';
+import { findUnfinishedRun } from '../journal/stored-runs.ts';
+import type { Runtime } from '../runtime.ts';
+import { clearControlRequest, readAddressedRequest } from './control-requests.ts';
+import { findRunAwaitingRollback } from './take-over.ts';
+
+/** The caller must hold the run lock, and must not have acted on any request yet. */
+export async function discardEarlierRequest(runtime: Runtime): Promise<void> {
+  const { store } = runtime.ports;
+  const request = await readAddressedRequest(store);
+  if (request === undefined || (await isOwnInvocation(request.invocation, runtime))) return;
+  // An interrupted run has not handled its request yet. A paused run has handled a pause, but no cancellation.
+  const unfinished = await findUnfinishedRun(store);
+  const isOpen =
+    unfinished === undefined ? (await findRunAwaitingRollback(store)) !== undefined : unfinished.phase !== 'paused' || request.endsRun;
+  if (isOpen) return;
+  // A request for this start may have replaced the earlier one meanwhile.
+  const current = await readAddressedRequest(store);
+  if (current?.invocation === request.invocation) await clearControlRequest(store);
+}
+
+/** systemd counts the service as active while its program is still loading. If systemd does not answer, the request is obeyed. */
+async function isOwnInvocation(invocation: string | undefined, { ports: { shell } }: Runtime): Promise<boolean> {
+  if (invocation === undefined) return false;
+  const service = await tryQuery({ shell, host: { name: 'this node', own: true } }, proxrollServiceStateQuery);
+  return !service.known || (service.value.active && service.value.invocation === invocation);
+}
