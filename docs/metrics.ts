@@ -24,6 +24,7 @@ const machine: Required<MachineMetrics> = {
   stage: 'machines',
   patchedAtMs: 1,
   failed: true,
+  updatePendingSinceMs: 1,
   packages: 1,
   security: 1,
   restartDue: true,

@@ -166,6 +166,15 @@ groups:
           description: 'On the node where proxroll runs: proxroll updates'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
+      - alert: ProxrollUpdateCommandPending
+        expr: time() - proxroll_machine_update_command_pending_since_timestamp_seconds > 8 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The update command of {{ $labels.machine }} of {{ $labels.cluster }} has not succeeded for {{ $value | humanizeDuration }}'
+          description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
       - alert: ProxrollOutOfSupport
         expr: proxroll_support_end_timestamp_seconds < time()
         for: 15m

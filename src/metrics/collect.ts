@@ -149,11 +149,11 @@ export function buildMetrics(
     machines: [
       ...Object.entries(history.machines ?? {})
         .filter(([, { gone }]) => gone !== true)
-        .map(([machine, { stage, failed, patchedAtMs }]) => ({
+        .map(([machine, { stage, failed, patchedAtMs, updatePendingSinceMs }]) => ({
           machine,
           stage,
           failed,
-          ...omitUndefined({ patchedAtMs }),
+          ...omitUndefined({ patchedAtMs, updatePendingSinceMs }),
           ...conditions.find((condition) => condition.machine === machine),
         })),
       ...conditions.filter(({ machine }) => history.machines?.[machine] === undefined),

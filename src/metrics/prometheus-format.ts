@@ -181,6 +181,11 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     toSeconds(patchedAtMs),
   );
   perMachine('failed', 'Whether the last attempt to patch the machine failed.', ({ failed }) => toFlag(failed));
+  perMachine(
+    'update_command_pending_since_timestamp_seconds',
+    "When the machine's update command first declined, failed or was not run. There is no series once it has succeeded.",
+    ({ updatePendingSinceMs }) => toSeconds(updatePendingSinceMs),
+  );
   perMachine('packages_pending', 'Packages that an upgrade of the machine would change.', ({ packages }) => packages);
   perMachine('security_packages_pending', 'Security updates that are pending on the machine.', ({ security }) => security);
   perMachine('restart_due', 'Whether the machine needs a restart, regardless of pending updates.', ({ restartDue }) => toFlag(restartDue));

@@ -65,6 +65,7 @@ export interface MachineMetrics extends Partial<MachinePatchStatus> {
   readonly stage: string;
   readonly patchedAtMs?: number;
   readonly failed?: boolean;
+  readonly updatePendingSinceMs?: number;
 }
 
 export interface RunMetrics {

@@ -75,6 +75,7 @@ const figures: ClusterMetrics = {
     exposureMs: 90_000_000,
   })),
   machines: [
+    { machine: 'ct 112 (wiki)', stage: 'guests', failed: false, updatePendingSinceMs: 1_700_000_000_000 },
     { machine: 'certificate proxy', stage: 'certificates', failed: false, expires: [{ name: 'npm.home.arpa', atMs: 4_000_000_000_000 }] },
   ],
   updates: [
@@ -393,6 +394,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
       'ProxrollRebootUnplanned',
       'ProxrollSecurityPending',
       'ProxrollStale',
+      'ProxrollUpdateCommandPending',
     ];
     let seen = await firing();
     for (let attempt = 0; attempt < 100 && seen.length < expected.length; attempt++) {

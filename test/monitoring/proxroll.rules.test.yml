@@ -129,6 +129,25 @@ tests:
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#6
               description: 'On the node where proxroll runs: proxroll status says why and what to do; the next run tries it again'
 
+  - name: an update command that declines twice in a row must raise an alert, but not one that succeeds a week later
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x2600' }
+      - series: 'proxroll_machine_update_command_pending_since_timestamp_seconds{cluster="homelab",stage="guests",machine="ct 110 (dns1)"}'
+        values: '0x2600'
+      - series: 'proxroll_machine_update_command_pending_since_timestamp_seconds{cluster="homelab",stage="guests",machine="ct 111 (shop)"}'
+        values: '0x2030 stale'
+    alert_rule_test:
+      - { alertname: ProxrollUpdateCommandPending, eval_time: 8d }
+      - alertname: ProxrollUpdateCommandPending
+        eval_time: 9d
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, stage: guests, machine: ct 110 (dns1) }
+            exp_annotations:
+              summary: The update command of ct 110 (dns1) of homelab has not succeeded for 9d 0h 0m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'It has declined, has failed or was not run. On the node where proxroll runs: proxroll report'
+
   - name: a start that was refused must be told, with and without an earlier run, until a run begins
     interval: 5m
     input_series:

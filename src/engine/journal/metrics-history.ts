@@ -5,11 +5,11 @@ import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
+import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import { getRunCounter } from './counter.ts';
-import type { RunState } from './run-state.ts';
+import type { MachinePatchOutcome, RunState } from './run-state.ts';
 import { listRuns, readRun } from './stored-runs.ts';
-import { getRunOutcome, hasTurnFailed, isUnhealthyAtEnd } from './outcome.ts';
+import { getRunOutcome, hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from './outcome.ts';
 
 /** The counter of the run that a time comes from. Releases up to 0.4.0 did not store it. */
 const runCounter = z.number().optional();
@@ -29,6 +29,8 @@ const machineHistorySchema = z.object({
   patchedAtMs: z.number().optional(),
   runCounter,
   failed: z.boolean(),
+  /** The end of the first turn in which the `update` command did not succeed, unless it has succeeded since. */
+  updatePendingSinceMs: z.number().optional(),
   /** The machine was removed from the configuration or the cluster, but journals of earlier runs still mention it. */
   gone: z.literal(true).optional(),
 });
@@ -77,7 +79,7 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
     const { node, stage, atMs, packages, rebooted, left, hasOutdatedCeph } = done;
     if (stage !== undefined) {
       const failed = hasTurnFailed(done) || isUnhealthyAtEnd(node, state);
-      const { atMs: lastAtMs, patchedAtMs, runCounter: lastCounter } = machines[node] ?? {};
+      const { atMs: lastAtMs, patchedAtMs, runCounter: lastCounter, updatePendingSinceMs } = machines[node] ?? {};
       // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
       const isPatched =
         !hasTurnFailed(done) && done.isSkippedForFault !== true && !ranOnlyUpdateCommand(done) && !wasOnlyWorkLeftUndone(done, state);
@@ -89,7 +91,10 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
           atMs,
           runCounter: counter,
           failed,
-          ...omitUndefined({ patchedAtMs: isPatched ? atMs : patchedAtMs }),
+          ...omitUndefined({
+            patchedAtMs: isPatched ? atMs : patchedAtMs,
+            updatePendingSinceMs: getUpdatePendingSinceMs(updatePendingSinceMs, done, state),
+          }),
         };
       continue;
     }
@@ -113,6 +118,12 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
   const isLatest = compareWithStored(state, state.lastAtMs, before.lastSuccessMs, before.lastSuccessRunCounter) > 0;
   const success = isSuccess && isLatest ? { lastSuccessMs: state.lastAtMs, lastSuccessRunCounter: counter } : {};
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
+}
+
+/** A turn that was skipped, or that failed at another step, says nothing about the `update` command. */
+function getUpdatePendingSinceMs(sinceMs: number | undefined, turn: MachinePatchOutcome, state: RunState): number | undefined {
+  if (listRemainingWorkNotes(turn.node, state).length > 0) return sinceMs ?? turn.atMs;
+  return hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
 }
 
 /** A run with targets says nothing about the other machines, and a schedule that upgrades no node must not hide that nobody does. */
