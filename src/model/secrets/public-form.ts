@@ -65,5 +65,5 @@ export function describeUrl(url: string): string {
 
 /** Returns true if the description of a command or URL leaves something out, which only the configuration has. */
 export function isShortened(text: string): boolean {
-  return /… sha256:[0-9a-f]+$/.test(text);
+  return /\u2026 sha256:[0-9a-f]+$/.test(text);
 }
