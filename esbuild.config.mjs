@@ -1,7 +1,8 @@
-// Bundles src/main.ts and every library it uses into dist/program.mjs, puts the small dist/proxroll.mjs in front of it, and collects the
+// Bundles the program and every library it uses into dist/program.js, builds its launcher dist/proxroll.cjs, and collects the
 // licences of those libraries into dist/third-party.copyright (Debian's machine-readable format; debian/rules appends it to the package's copyright file).
 // Same sources, same bytes: nothing of the machine, the path or the time gets in.
 import { chmod, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
 import { build } from 'esbuild';
 import { inlineShippedRecipes } from './src/model/recipes/shipped-recipes.mjs';
 import { inlineWebAssets } from './src/web/bundle-assets.mjs';
@@ -57,28 +58,16 @@ const banner = `import { createRequire as __createRequire } from 'node:module';
 import { fileURLToPath as __fileURLToPath } from 'node:url';
 const require = __createRequire(import.meta.url), __filename = __fileURLToPath(import.meta.url), __dirname = __filename.replace(/\\/[^/]*$/, '');`;
 
-// Most of a start is Node reading the program; what merely asks for the version need not wait for that.
-const front = `#!/usr/bin/env node
-if (process.argv.length === 3 && process.argv[2] === '--version') process.stdout.write('${version}\\n');
-else {
-  const isPage = ['web', 'page'].includes(process.argv[2]) && process.argv[3] === 'serve';
-  // The service is small before it is fast: the machine belongs to the guests, and only what is very hot (the search for a plan) is worth
-  // machine code. The last flag has garbage looked for after 2 MiB and not after 8. These are not options of Node, so they cannot stand in
-  // the unit; a V8 that does not know one says so and goes on.
-  // A rehearsal must be fast, and is done beside the guests too: it collects its garbage sooner than a machine with much memory would have it,
-  // and compiles only what runs for long: most of it is over before its machine code would have paid for itself.
-  const flags = isPage || process.argv.includes('--service')
-    ? ['--optimize-for-size', '--no-sparkplug', '--interrupt-budget=2000000', '--incremental-marking-hard-trigger=25']
-    : process.argv.includes('rehearse')
-      ? ['--heap-growing-percent=30', '--interrupt-budget=1000000']
-      : [];
-  if (flags.length > 0) {
-    const { setFlagsFromString } = await import('node:v8');
-    for (const flag of flags) setFlagsFromString(flag);
-  }
-  await import(isPage ? './page.mjs' : './program.mjs');
-}
-`;
+// A script cannot import, so Node's own modules are loaded with `require`.
+const requireBuiltins = {
+  name: 'require-builtins',
+  setup(api) {
+    api.onResolve({ filter: /^[a-z][\w:/]*$/ }, ({ path, kind }) =>
+      isBuiltin(path) && kind !== 'require-call' ? { path, namespace: 'builtin' } : undefined,
+    );
+    api.onLoad({ filter: /.*/, namespace: 'builtin' }, ({ path }) => ({ contents: `module.exports = require(${JSON.stringify(path)});` }));
+  },
+};
 
 const bundled = (entry, outfile) => ({
   entryPoints: [entry],
@@ -103,14 +92,36 @@ const bundled = (entry, outfile) => ({
   metafile: true,
   logLevel: 'warning',
 });
-const { metafile } = await build(bundled('src/main.ts', 'dist/program.mjs'));
+// Node.js 18 and 20 have a code cache only for scripts. esbuild's CommonJS format has no top-level `await`, so the program is built as a
+// module without imports, and becomes the body of an async function, which src/adapters/process/code-cache.ts calls.
+const program = bundled('src/bundle-main.ts', 'dist/program.js');
+const { metafile } = await build({
+  ...program,
+  plugins: [requireBuiltins, ...program.plugins],
+  define: { ...program.define, 'import.meta.url': '__importMetaUrl' },
+  banner: {
+    js: `(async function(require,__filename,__dirname){'use strict';const __importMetaUrl=require('node:url').pathToFileURL(__filename).href;`,
+  },
+  footer: { js: '})' },
+});
 // Its libraries are among those of the program.
 await build(bundled('src/page-main.ts', 'dist/page.mjs'));
 // One other character makes Node keep all of it in two bytes a character, 2.7 MiB more for as long as it runs. A template is not escaped.
-const strange = /.{0,40}[^\x00-\x7f]/.exec(await readFile('dist/program.mjs', 'latin1'));
-if (strange !== null) throw new Error(`dist/program.mjs is not plain ASCII at: ${strange[0]}`);
-await writeFile('dist/proxroll.mjs', front);
-await chmod('dist/proxroll.mjs', 0o755);
+const strange = /.{0,40}[^\x00-\x7f]/.exec(await readFile('dist/program.js', 'latin1'));
+if (strange !== null) throw new Error(`dist/program.js is not plain ASCII at: ${strange[0]}`);
+await build({
+  ...bundled('src/launcher.ts', 'dist/proxroll.cjs'),
+  format: 'cjs',
+  banner: { js: '#!/usr/bin/env node' },
+  minifySyntax: false,
+  minifyWhitespace: false,
+});
+// npm's command and the units of `proxroll service install` keep this name, so that they still work right after an update with npm.
+await writeFile(
+  'dist/proxroll.mjs',
+  `#!/usr/bin/env node\nimport { createRequire } from 'node:module';\ncreateRequire(import.meta.url)('./proxroll.cjs');\n`,
+);
+for (const file of ['dist/proxroll.cjs', 'dist/proxroll.mjs']) await chmod(file, 0o755);
 
 // The JSON Schemas come from the program's zod schemas. Their generator is TypeScript, so it is bundled too, and deleted after use.
 await build(bundled('docs/schema-files.ts', 'dist/schema-files.mjs'));
@@ -141,7 +152,7 @@ async function library(folder) {
   if (holders.length === 0) holders.push(author?.name ?? author ?? `the authors of ${name}`);
   return [
     `Files: ${folder}/*`,
-    `Comment: ${name} ${itsVersion}, part of /usr/share/proxroll/program.mjs`,
+    `Comment: ${name} ${itsVersion}, part of /usr/share/proxroll/program.js`,
     `Copyright: ${holders.join('\n           ')}`,
     `License: ${id === 'MIT' ? 'Expat' : id}`,
     // Every Debian system has the Apache licence already.

@@ -13,19 +13,19 @@ export function getBuiltProgramArgs(size: 'whole' | 'tiny'): readonly string[] {
 }
 
 function getBundlePath(): string {
-  const path = `${root}dist/proxroll.mjs`;
-  if (!existsSync(path)) throw new Error('dist/proxroll.mjs is missing; run `npm run build` first');
+  const path = `${root}dist/proxroll.cjs`;
+  if (!existsSync(path)) throw new Error('dist/proxroll.cjs is missing; run `npm run build` first');
   return path;
 }
 
 /** Returns the settings that reduce the service's memory use: the V8 flags in the bundle and the environment in the systemd unit. */
 export function readServiceMemorySettings(): { readonly flags: readonly string[]; readonly env: Readonly<Record<string, string>> } {
-  const flags = /'--service'\)\s*\? \[([^\]]+)\]/.exec(readFileSync(getBundlePath(), 'utf8'))?.[1]?.match(/--[^']+/g);
+  const flags = /\bserviceFlags = \[([^\]]+)\]/.exec(readFileSync(getBundlePath(), 'utf8'))?.[1]?.match(/--[^"]+/g);
   const assignments = /^Environment=(.*MALLOC.*)$/m
     .exec(readFileSync(`${root}systemd/proxroll.service`, 'utf8'))?.[1]
     ?.match(/"[^"]+"|\S+/g);
   if (!flags || !assignments)
-    throw new Error('cannot find the memory settings of the service in dist/proxroll.mjs and systemd/proxroll.service');
+    throw new Error('cannot find the memory settings of the service in dist/proxroll.cjs and systemd/proxroll.service');
   return {
     flags,
     env: Object.fromEntries(assignments.map((assignment) => assignment.replaceAll('"', '').split(/=(.*)/))) as Record<string, string>,
@@ -34,7 +34,7 @@ export function readServiceMemorySettings(): { readonly flags: readonly string[]
 
 /** Returns the size of the bundle, or undefined before the first build. */
 export function getBundleSizeBytes(): number | undefined {
-  return statSync(`${root}dist/program.mjs`, { throwIfNoEntry: false })?.size;
+  return statSync(`${root}dist/program.js`, { throwIfNoEntry: false })?.size;
 }
 
 /** Returns the newest Debian package in the working tree, or undefined before the first `./build.sh`. */

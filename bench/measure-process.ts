@@ -1,5 +1,6 @@
 /** Runs Node programs as child processes and measures them. */
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { promisify } from 'node:util';
 
 export interface ProcessUsage {
   readonly wallMs: number;
@@ -13,12 +14,18 @@ const usageReporterModule = `data:text/javascript,${encodeURIComponent(
   "import{writeSync}from'node:fs';process.on('exit',()=>{const u=process.resourceUsage();writeSync(3,u.maxRSS+' '+(u.userCPUTime+u.systemCPUTime))})",
 )}`;
 
+export type ProcessTimes = Pick<ProcessUsage, 'wallMs' | 'cpuMs'>;
+
 /**
- * Runs Node with these arguments and returns the elapsed milliseconds.
+ * Runs Node with these arguments and returns its times. bash measures them, because a preloaded module would slow down a short process.
  * @throws Error with the process's stderr if it fails.
  */
-export function timeNodeProcess(args: readonly string[]): Promise<number> {
-  return runNodeProcess(args).then(({ wallMs }) => wallMs);
+export async function timeNodeProcess(args: readonly string[]): Promise<ProcessTimes> {
+  const script = 'TIMEFORMAT="%3R %3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
+  const env = { ...process.env, LC_ALL: 'C' };
+  const { stdout } = await promisify(execFile)('bash', ['-c', script, 'bash', process.execPath, ...args], { env });
+  const [wallS = Number.NaN, userS = Number.NaN, systemS = Number.NaN] = stdout.split(' ').map(Number);
+  return { wallMs: wallS * 1000, cpuMs: (userS + systemS) * 1000 };
 }
 
 /**
@@ -32,17 +39,9 @@ export function measureNodeProcess(
   env: Readonly<Record<string, string>> = {},
   launcher: readonly string[] = [],
 ): Promise<ProcessUsage> {
-  return runNodeProcess(['--import', usageReporterModule, ...args], env, launcher);
-}
-
-function runNodeProcess(
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-  launcher: readonly string[] = [],
-): Promise<ProcessUsage> {
   return new Promise((resolve, reject) => {
     const startedMs = performance.now();
-    const [program = process.execPath, ...words] = [...launcher, process.execPath, ...args];
+    const [program = process.execPath, ...words] = [...launcher, process.execPath, '--import', usageReporterModule, ...args];
     const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
     const texts = ['', ''];
     const [, , errors, report] = child.stdio;

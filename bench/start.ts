@@ -1,38 +1,31 @@
-/** Compares the startup time of the built program with that of an empty Node process, and reports the package size. */
+/** Compares the start-up time of the built program with that of an earlier release, and reports the package size. */
+import { baselineRelease, buildBaselineProgram } from './baseline-release.ts';
 import { getBuiltProgramArgs, getBundleSizeBytes, findNewestDebianPackage } from './build-outputs.ts';
-import { timeNodeProcess } from './measure-process.ts';
+import { timeNodeProcess, type ProcessTimes } from './measure-process.ts';
 import { buildMaxBudget, formatMebibytes, computeMedian, type Benchmark, type Measurement } from './measurement.ts';
+
+const comparedCommands = [['--help'], ['config', 'check'], ['config', 'show']];
 
 export const startupBenchmark: Benchmark = {
   name: 'start',
-  about: 'start-up of the built program, and the size of the package',
+  about: `start-up of the built program relative to ${baselineRelease.version}, and the size of the package`,
   measure: async (_args, size) => {
-    const program = getBuiltProgramArgs(size);
-    const starts: readonly (readonly string[])[] = [
-      ['-e', '0'],
-      [...program, '--version'],
-      [...program, '--help'],
-      [...program, 'config', 'show'],
+    const isTiny = size === 'tiny';
+    const program = isTiny ? [...getBuiltProgramArgs(size), '--'] : getBuiltProgramArgs(size);
+    const baseline = isTiny ? program : [buildBaselineProgram()];
+    // An installation does the same.
+    await timeNodeProcess([...program, '--write-code-cache']);
+    const rounds = isTiny ? 1 : 21;
+    const versionMs: number[] = [];
+    for (let round = 0; round < rounds; round++) versionMs.push((await timeNodeProcess([...program, '--version'])).wallMs);
+    const ms = computeMedian(versionMs);
+    const figures: Measurement[] = [
+      { what: 'proxroll --version', measured: `${ms.toFixed(0)} ms`, budget: buildMaxBudget(ms, 120, '120 ms') },
     ];
-    const rounds = size === 'tiny' ? 1 : 21;
-    const times = starts.map((): number[] => []);
-    // The commands are interleaved, so that other load on the machine affects all of them equally.
-    for (let round = 0; round < rounds; round++) for (const [at, args] of starts.entries()) times[at]?.push(await timeNodeProcess(args));
-    const [empty = Number.NaN, ...ours] = times.map(computeMedian);
-    const names = ['proxroll --version', 'proxroll --help', 'proxroll config show'];
-    const figures = ours.map((ms, at): Measurement => {
-      return {
-        what: names[at] ?? '',
-        // The budget is in milliseconds. The ratio shows how much of that time is Node's own startup on this machine.
-        measured: `${ms.toFixed(0)} ms, ${(ms / empty).toFixed(2)} times an empty Node process`,
-        ...(at === 0 ? { budget: buildMaxBudget(ms, 120, '120 ms') } : {}),
-      };
-    });
+    for (const command of comparedCommands) figures.push(...(await compareStarts(command, program, baseline, rounds)));
     const built = findNewestDebianPackage();
     const bundle = getBundleSizeBytes();
-    const sizes: Measurement[] = [
-      { what: 'dist/program.mjs', measured: bundle === undefined ? 'not built here' : formatMebibytes(bundle) },
-    ];
+    const sizes: Measurement[] = [{ what: 'dist/program.js', measured: bundle === undefined ? 'not built here' : formatMebibytes(bundle) }];
     sizes.push(
       built === undefined
         ? { what: 'package', measured: 'not built here' }
@@ -41,3 +34,26 @@ export const startupBenchmark: Benchmark = {
     return [...figures, ...sizes];
   },
 };
+
+/** The two programs take turns, so that other load on the machine affects both equally. */
+async function compareStarts(
+  command: readonly string[],
+  program: readonly string[],
+  baseline: readonly string[],
+  rounds: number,
+): Promise<readonly Measurement[]> {
+  const args = ['--config', '/dev/null', ...command];
+  const pairs: { readonly current: ProcessTimes; readonly earlier: ProcessTimes }[] = [];
+  for (let round = 0; round < rounds; round++)
+    pairs.push({ current: await timeNodeProcess([...program, ...args]), earlier: await timeNodeProcess([...baseline, ...args]) });
+  return (['cpuMs', 'wallMs'] as const).map((key) => {
+    const currentMs = computeMedian(pairs.map(({ current }) => current[key]));
+    const earlierMs = computeMedian(pairs.map(({ earlier }) => earlier[key]));
+    const ratio = currentMs / earlierMs;
+    return {
+      what: `proxroll ${command.join(' ')}, ${key === 'cpuMs' ? 'CPU' : 'elapsed'} time`,
+      measured: `${currentMs.toFixed(0)} of ${earlierMs.toFixed(0)} ms, ${ratio.toFixed(2)} times ${baselineRelease.version}`,
+      budget: buildMaxBudget(ratio, 0.5, '0.5 times'),
+    };
+  });
+}

@@ -42,7 +42,7 @@ test('service install creates the same files as the Debian package, apart from t
   const describeFiles = (root: string) =>
     Object.fromEntries(
       listFilesBelow(root)
-        .filter((path) => !/^usr\/share\/(proxroll\/\w+\.mjs$|doc\/proxroll\/(?!examples\/))/.test(path))
+        .filter((path) => !/^usr\/share\/(proxroll\/\w+\.[cm]?js$|doc\/proxroll\/(?!examples\/))/.test(path))
         .map((path) => {
           const content = readFileSync(join(root, path));
           const text = String(path.endsWith('.gz') ? gunzipSync(content) : content)

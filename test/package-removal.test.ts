@@ -101,3 +101,13 @@ for (const release of readdirSync(journalsFolder))
     runScript('postrm', 'purge');
     assert.deepEqual(readdirSync(join(stateFolder, 'runs')).sort(), unfinished.sort());
   });
+
+for (const action of ['remove', 'upgrade'])
+  test(`leaves no code cache behind: ${action}`, (t) => {
+    const { stateFolder, runScript } = createSystem(t, []);
+    const folder = join(stateFolder, '../../../usr/share/proxroll');
+    mkdirSync(folder, { recursive: true });
+    for (const name of ['program.js', 'program.cache', 'program.cache.4711']) writeFileSync(join(folder, name), '');
+    runScript('prerm', action);
+    assert.deepEqual(readdirSync(folder), ['program.js']);
+  });

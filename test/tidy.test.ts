@@ -296,7 +296,13 @@ test('every folder in src has a rule', () => {
 });
 
 /** These entry points wire the program to the real adapters. */
-const entryPoints: ReadonlySet<string> = new Set(['src/main.ts', 'src/connect.ts', 'src/page-main.ts']);
+const entryPoints: ReadonlySet<string> = new Set([
+  'src/main.ts',
+  'src/connect.ts',
+  'src/page-main.ts',
+  'src/launcher.ts',
+  'src/bundle-main.ts',
+]);
 
 test('only main.ts and connect.ts import the real adapters', () => {
   const wrong = sources.filter(
@@ -318,7 +324,7 @@ test('every import resolves to a file', () => {
 
 /** Only these files may access the clock, randomness and the process environment. */
 const ambientAccessFiles: readonly RegExp[] = [
-  /^src\/(main|page-main|connect)\.ts$/,
+  /^src\/(main|page-main|connect|launcher|bundle-main)\.ts$/,
   /^src\/adapters\//,
   /^sim\/runtime\/virtual-clock\.ts$/,
   /^sim\/runtime\/timers\.ts$/,

@@ -48,10 +48,10 @@ export async function buildNewerProxrollPackage(cluster: LabCluster, deb: string
   const [, now = ''] = /^Version: (.+)$/m.exec(control) ?? [];
   const version = `${now}+later`;
   await writeFile(join(tree, 'DEBIAN/control'), control.replace(/^Version: .+$/m, `Version: ${version}`));
-  for (const name of ['proxroll.mjs', 'program.mjs', 'page.mjs']) {
+  for (const name of ['proxroll.cjs', 'program.js', 'page.mjs']) {
     const path = join(tree, 'usr/share/proxroll', name);
     const text = await readFile(path, 'utf8');
-    await writeFile(path, text.replaceAll(`"${now}"`, `"${version}"`).replaceAll(`'${now}\\n'`, `'${version}\\n'`));
+    await writeFile(path, text.replaceAll(`"${now}"`, `"${version}"`));
   }
   const later = join(cluster.folder, `proxroll_${version}_all.deb`);
   await run(['dpkg-deb', '--root-owner-group', '-Zgzip', '--build', tree, later]);

@@ -9,6 +9,8 @@ export interface ServiceInstaller {
   hasStoredRuns(): boolean;
   /** Installs or updates the files. It never starts or interrupts a run. */
   install(): Promise<'installed' | 'updated'>;
+  /** Writes the code cache, with which commands start faster. Returns the reason if that fails. */
+  writeCodeCache(): Promise<string | undefined>;
   /**
    * Stops and removes what `install` has installed. The configuration and the state folder are kept.
    *

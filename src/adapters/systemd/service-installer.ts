@@ -12,6 +12,7 @@ import {
   enableDefaultUnits,
   isProxrollPackageInstalledQuery,
   isProxrollServiceMissingQuery,
+  writeCodeCache,
 } from '../../clients/linux/service-setup.ts';
 import { reloadUnitFiles } from '../../clients/linux/timer-schedule.ts';
 import type { ExecutableLocation, PathPermissions } from '../../model/installation/installation-facts.ts';
@@ -66,6 +67,7 @@ export function createServiceInstaller({ shell, packageFolder, nodeJsPath, root 
     isServiceActive: async () => isSystemdRunning() && (await runQuery(local, proxrollServiceStateQuery)).active,
     hasStoredRuns: () => existsSync(join(root, '/var/lib/proxroll/runs')),
     install,
+    writeCodeCache: () => writeCodeCache(local, nodeJsPath, programPath),
     uninstall,
   };
 

@@ -33,6 +33,8 @@ async function installService(session: CliSession): Promise<void> {
   const refusal = findServiceInstallRefusal(facts);
   if (refusal !== undefined) throw new CommandRefusedError(refusal.headline, refusal.evidence, refusal.advice);
   const outcome = await installer.install();
+  const cacheError = await installer.writeCodeCache();
+  if (cacheError !== undefined) session.printNotice(`proxroll: commands will be slower, because they have no code cache: ${cacheError}`);
   session.print(
     `The service is ${outcome === 'installed' ? 'installed' : 'up to date'}. It runs ${facts.nodeJs.path} ${facts.program.path}`,
   );

@@ -1,7 +1,7 @@
 /** Runs the commands with which `proxroll service` does the work of the Debian package's maintainer scripts. */
 import { systemUserFile } from '../../model/installation/service-files.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand, runCommandOrThrow, type HostShell } from '../core/command.ts';
-import { createUnparsableOutputError, rawQuery, textQuery, type Query } from '../core/query.ts';
+import { createUnparsableOutputError, rawQuery, textQuery, tryQuery, type Query } from '../core/query.ts';
 import { parseUnitProperties } from './systemd.ts';
 
 const dpkgStatusPattern = /^(not-installed|config-files|half-installed|unpacked|half-configured|triggers-(awaited|pending)|installed)$/;
@@ -29,6 +29,13 @@ export const isProxrollServiceMissingQuery: Query<boolean> = textQuery(
 
 export async function createWebUiUser(hostShell: HostShell): Promise<void> {
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemd-sysusers', systemUserFile));
+}
+
+/** Returns the reason if the program could not write its code cache. */
+export async function writeCodeCache(hostShell: HostShell, nodeJsPath: string, programPath: string): Promise<string | undefined> {
+  const command = mutatingCommand(commandTimeoutsMs.systemdStop, nodeJsPath, programPath, '--write-code-cache');
+  const result = await tryQuery(hostShell, textQuery(command, String));
+  return result.known ? undefined : result.why;
 }
 
 /** Enables the same two units as the Debian package: the resumption of a run after a reboot, and the daily check for updates. */

@@ -10,8 +10,8 @@ export const unitFolder = '/usr/lib/systemd/system';
 /** The first line of each installed unit. The maintainer scripts of the Debian package search for it too. */
 export const installedUnitMarker = '# Installed by "proxroll service install".';
 
-/** The executable of an npm installation, and the two bundles that it loads. */
-export const programFiles = ['dist/proxroll.mjs', 'dist/program.mjs', 'dist/page.mjs'] as const;
+/** The executable of an npm installation, the two bundles, and the launcher that loads them. */
+export const programFiles = ['dist/proxroll.mjs', 'dist/program.js', 'dist/page.mjs', 'dist/proxroll.cjs'] as const;
 
 export interface SupportFile {
   /** The path in the npm package, which is also the path in the repository. */

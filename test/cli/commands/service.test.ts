@@ -124,7 +124,7 @@ test('inspects every folder above the program, and notices missing files', async
   const { program } = await createTemporaryNode(t, root).installer.inspect();
   const inspected = program.permissions.map(({ path }) => path);
   for (const path of ['/', root, `${root}/dist`, `${root}/dist/proxroll.mjs`]) assert.ok(inspected.includes(path), path);
-  assert.equal(program.missingFiles[0], `${root}/dist/program.mjs`);
+  assert.equal(program.missingFiles[0], `${root}/dist/program.js`);
 });
 
 const missingUnit = { 'systemctl show': { stdout: 'LoadState=not-found\n' } };
