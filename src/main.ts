@@ -25,6 +25,7 @@ import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.
 import type { ServiceInstaller } from './ports/service-installer.ts';
 import type { RunTimer } from './ports/timer.ts';
 import { verifyLogin } from './web/auth/login.ts';
+import { isConnectedToJournald } from './logging/journald.ts';
 
 /** The build defines this constant. It is missing when proxroll runs from source. */
 declare const __PROXROLL_VERSION__: string | undefined;
@@ -45,9 +46,13 @@ const redactor = new GrowingRedactor();
 let outputError: string | undefined;
 const onOutputError = (why: string) => void (outputError ??= why);
 
+/** Of the processes that systemd starts, only the one that executes a run has somebody reading along. */
+const isUnattended = isConnectedToJournald(process.env['JOURNAL_STREAM'], process.stderr.fd) && !process.argv.includes('--service');
+
 const environment: CliEnvironment = {
   version,
   clock,
+  ...(isUnattended ? {} : { progressDelayMs: 2000 }),
   out: createTerminalOutput(process.stdout, redactor.redact, onOutputError),
   err: createTerminalOutput(process.stderr, redactor.redact, onOutputError),
   interactive: Boolean(process.stdin.isTTY) && Boolean(process.stdout.isTTY),

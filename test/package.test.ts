@@ -8,6 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getBootLoaderEfiVariablePath } from '../src/stages/pve/clients/boot/boot-once.ts';
 import { nextStartMarkerPath } from '../src/engine/schedules/queue.ts';
+import { inventoryDueMarkerPath } from '../src/inventory/deferred-refresh.ts';
 
 const text = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
 const names = (folder: string): string[] => readdirSync(new URL(`../${folder}`, import.meta.url)).sort();
@@ -54,7 +55,7 @@ test('every unit is installed by the package', () => {
 
 test('a package upgrade does not start, stop or restart any unit that executes a run', () => {
   const calls = text('debian/rules').match(/^\tdh_installsystemd .*/gm) ?? [];
-  assert.equal(calls.length, 9);
+  assert.equal(calls.length, 10);
   // Only the timer of the daily check for updates is started. That check installs nothing.
   assert.deepEqual(
     calls.filter((call) => !call.endsWith(' --no-start --no-stop-on-upgrade')),
@@ -117,6 +118,16 @@ test('starts the service once more for each request of a waiting schedule', (t) 
   writeFileSync(join(folder, nextStartMarkerPath), '');
   assert.deepEqual([stop(), stop()], ['systemctl restart --no-block proxroll-queue.timer\n', '']);
   assert.ok(directives('proxroll-queue.timer').includes('PartOf=proxroll.timer'));
+});
+
+test('starts the inventory once after each run that has deferred it', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'proxroll-inventory-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [, script = ''] = /^ExecStopPost=-\/bin\/sh -c '(.*inventory.*)'$/m.exec(directives('proxroll.service').join('\n')) ?? [];
+  const echoing = script.replace('/var/lib/proxroll/', '').replace('exec systemctl', 'echo systemctl');
+  const stop = () => execFileSync('/bin/sh', ['-c', echoing], { cwd: folder, encoding: 'utf8' });
+  writeFileSync(join(folder, inventoryDueMarkerPath), '');
+  assert.deepEqual([stop(), stop()], ['systemctl restart --no-block proxroll-inventory.service\n', '']);
 });
 
 test('no service dumps core, and each awaited service has a timeout', () => {

@@ -39,6 +39,7 @@ import type { LostDrain, LostDrainRemains } from '../model/run/lost-drain.ts';
 import type { Rejection } from '../model/packages/rejection.ts';
 import type { VersionSurvey } from '../model/packages/rejection-request.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
+import type { CompletedListRefresh } from '../model/run/list-refresh.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> {
@@ -60,6 +61,8 @@ export interface CliEnvironment {
   /** True if a systemd timer started this process. The timer never resumes a run that is waiting for the operator. */
   readonly startedByTimer: boolean;
   readonly clock: Clock;
+  /** Work that takes longer than this is reported. It is missing if nobody waits for this process, as in the hourly update of the metrics. */
+  readonly progressDelayMs?: number;
   /** Prints a question and returns the line that the user types, or `undefined` at the end of input. */
   prompt(question: string): Promise<string | undefined>;
   /**
@@ -202,10 +205,14 @@ export interface CliActions {
    *
    * @param request.undrain The drained node to return to service.
    * @param request.reason The reason that a new run records.
+   * @param request.refreshed The refreshes that a new run need not repeat.
    * @throws CommandRefusedError if systemd rejects the start, or if a node is drained and `undrain` does not name it.
    */
   startService(
-    request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> & { readonly undrain?: string; readonly reason?: string },
+    request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> & {
+      readonly undrain?: string;
+      readonly reason?: string;
+    } & Pick<PlanResult, 'refreshed'>,
   ): Promise<void>;
   /** Plans a rollback without changing anything, or returns the finding that refuses it. */
   planRollback(request: RollbackRequest): Promise<PlanResult | Finding>;
@@ -214,6 +221,8 @@ export interface CliActions {
    * has died.
    */
   isServiceActive(): Promise<boolean>;
+  /** Returns when the service was last started, rounded down to a second, or `undefined` if systemd does not say. */
+  readServiceStartMs(): Promise<number | undefined>;
   /** Returns the newest run and every unfinished or damaged one, oldest first. */
   readRuns(): Promise<readonly StoredRun[]>;
   /** Applies `transform` to every saved run, oldest first. Only one run is in memory at a time. */
@@ -304,6 +313,8 @@ export interface CliActions {
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
   refreshInventory(): Promise<string | undefined>;
+  /** Updates the inventory and the metrics file after a pause or a cancellation, without refreshing the package lists. */
+  inspectAfterRun(): Promise<void>;
   /** Reads from the cluster lock whether this node has begun a drain that no journal accounts for. */
   readLostDrain(): Promise<QueryResult<LostDrain | 'none'>>;
   /**
@@ -366,6 +377,8 @@ export interface PlanResult {
   readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
+  /** The package lists that were refreshed for this plan. */
+  readonly refreshed?: readonly CompletedListRefresh[];
 }
 
 export interface StartRunOptions {

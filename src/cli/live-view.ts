@@ -63,6 +63,11 @@ export class LiveRunView implements RunView {
     this.#draw(false);
   }
 
+  showNotice(text: string): void {
+    this.#lines = [...this.#lines, `${formatTimeWithSeconds(this.#nowMs)}  ${text}`].slice(-maxBufferedLines);
+    this.#draw(false);
+  }
+
   setEarlierRuns(earlierRuns: readonly RunState[]): void {
     this.#earlier = earlierRuns;
     this.#draw(false);
@@ -118,6 +123,8 @@ export interface RunView {
    * @param nowMs - The time on the run's clock, which is simulated in the demo.
    */
   tick(nowMs: number): void;
+  /** Adds a line that is not from the journal. Only a view that redraws its terminal has this method. */
+  showNotice?(text: string): void;
   /** Provides the earlier runs from which end times are estimated. */
   setEarlierRuns?(earlierRuns: readonly RunState[]): void;
   /** Provides the progress within the running steps. It is shown from the next tick on. */
@@ -150,6 +157,9 @@ export function withAlternateScreen(terminal: Terminal, view: RunView): RunView 
     },
     setEarlierRuns: (earlierRuns) => {
       if (stage !== 'over') view.setEarlierRuns?.(earlierRuns);
+    },
+    showNotice: (text) => {
+      if (stage === 'on') view.showNotice?.(text);
     },
     setStepProgress: (progress) => view.setStepProgress?.(progress),
     end: () => {

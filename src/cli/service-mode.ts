@@ -15,6 +15,7 @@ import { getOutcomeExitCode } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 import { findDrainedNode, isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { describePauseWaitCondition } from '../model/run/pause.ts';
+import { describeSilentServiceWork, ProgressReporter } from './progress.ts';
 
 /**
  * Executes the run as `proxroll.service`.
@@ -22,10 +23,12 @@ import { describePauseWaitCondition } from '../model/run/pause.ts';
  * @param operator - The run options from the command line. They are ignored if the timer started the service.
  */
 export async function runAsSystemdService(session: CliSession, nodes: readonly string[], operator: OperatorTrigger): Promise<ExitCode> {
-  const actions = await session.connect();
+  const progress = new ProgressReporter(session.environment, (text) => session.print(addJournaldPriority({ level: 'info', text })));
+  const actions = await progress.during('checking this node', () => session.connect());
   try {
-    return await executeAndLog(session, actions, nodes, operator);
+    return await executeAndLog(session, actions, nodes, operator, progress);
   } finally {
+    progress.set(undefined);
     await logWaitingSchedules(session, actions);
   }
 }
@@ -47,9 +50,11 @@ async function executeAndLog(
   actions: CliActions,
   nodes: readonly string[],
   operator: OperatorTrigger,
+  progress: ProgressReporter,
 ): Promise<ExitCode> {
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   actions.setServiceStatus('inspecting the cluster');
+  progress.set(describeSilentServiceWork(undefined));
   const outcome = await actions.startOrResume({
     nodes,
     targets: session.globals.targets,
@@ -59,6 +64,7 @@ async function executeAndLog(
     onWait: (findings, remainingMs) => {
       const text = formatScheduledRunWaitMessage(findings, remainingMs);
       write('warning', text);
+      progress.set(undefined);
       actions.setServiceStatus(text);
     },
     onFindings: (findings) =>
@@ -66,6 +72,7 @@ async function executeAndLog(
     onEvent: (entry, state) => {
       for (const { level, text } of formatRunLogLines(entry.event, state, session.globals.debug)) write(level, text);
       actions.setServiceStatus(formatSystemdStatusLine(state));
+      progress.set(describeSilentServiceWork(state));
     },
     onReport: (written) =>
       written.kind === 'written'
@@ -77,9 +84,11 @@ async function executeAndLog(
   actions.setServiceStatus(
     'state' in outcome && outcome.kind !== 'leaving' ? formatSystemdStatusLine(outcome.state) : (finalMessage.text.split('\n')[0] ?? ''),
   );
-  await actions.flushListeners();
+  const closingWork = 'state' in outcome ? describeSilentServiceWork(outcome.state) : undefined;
+  await progress.during(closingWork ?? 'sending notifications', () => actions.flushListeners());
   // If the run was cancelled while its pause notification was being sent, the service continues in order to carry out the cancellation.
-  if (outcome.kind === 'paused' && (await actions.isCancelled())) return executeAndLog(session, await session.connect(), nodes, operator);
+  if (outcome.kind === 'paused' && (await actions.isCancelled()))
+    return executeAndLog(session, await session.connect(), nodes, operator, progress);
   // A pause that the operator requested must not mark the unit as failed.
   const code = outcome.kind === 'paused' ? outcome.state.paused?.code : undefined;
   const exit = code === 'asked' || code === 'node.drained' ? Exit.ok : getOutcomeExitCode(outcome);

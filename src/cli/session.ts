@@ -4,7 +4,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import type { TextOutputOptions } from '../report/plan/findings.ts';
 import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
-import type { CliActions, CliEnvironment, GlobalCliOptions } from './interfaces.ts';
+import type { CliActions, CliEnvironment, CliRequiredAccess, GlobalCliOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import type { NodeAndStageFilterOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
@@ -12,6 +12,8 @@ import { toRebootOnlyConfig } from '../config/node-settings.ts';
 import { renderJson, type JsonType } from './json/json-type.ts';
 import { applyRunSchedule } from '../config/schedules.ts';
 import { assertScheduleDecidesScope, getScheduleSettingsOrThrow } from './schedule-option.ts';
+import { ProgressReporter } from './progress.ts';
+import { withProgress } from './slow-actions.ts';
 
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 const maxLineWidth = 110;
@@ -27,7 +29,12 @@ export class CliSession {
   /** The command whose `--help` a usage error suggests, such as `proxroll history node`. */
   commandName = 'proxroll';
 
-  constructor(readonly environment: CliEnvironment) {}
+  /** Reports slow work on stderr. The service has its own reporter, which writes to its log. */
+  readonly progress: ProgressReporter;
+
+  constructor(readonly environment: CliEnvironment) {
+    this.progress = new ProgressReporter(environment, (text) => this.printNotice(text));
+  }
 
   /**
    * Loads the configuration file and applies `--schedule` and `--reboot-only` to it.
@@ -49,12 +56,12 @@ export class CliSession {
 
   /** Connects for a command that needs working Proxmox VE tools. */
   async connect(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.readConfigFile(), 'cluster');
+    return this.#connect(await this.readConfigFile(), 'cluster');
   }
 
   /** Connects for a command that needs only proxroll's saved files, such as journals, and not the Proxmox VE tools. */
   async connectForRecords(): Promise<CliActions> {
-    return this.environment.connect(this.globals, await this.readConfigFile(), 'records');
+    return this.#connect(await this.readConfigFile(), 'records');
   }
 
   /**
@@ -64,7 +71,13 @@ export class CliSession {
   async connectForControl(): Promise<CliActions> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded) return this.connectForRecords();
-    return this.environment.connect(this.globals, configSchema.parse({}), 'records');
+    return this.#connect(configSchema.parse({}), 'records');
+  }
+
+  async #connect(config: Config, scope: CliRequiredAccess): Promise<CliActions> {
+    const connect = () => this.environment.connect(this.globals, config, scope);
+    if (this.inService || this.environment.progressDelayMs === undefined) return connect();
+    return withProgress(await this.progress.during('Checking this node', connect), this.progress);
   }
 
   setRunScope(options: NodeAndStageFilterOptions & Pick<RunRequest, 'accept'>, targets: readonly string[] = []): void {

@@ -11,6 +11,7 @@ import type { CliSession } from './session.ts';
 import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { markIfInterrupted } from '../engine/journal/outcome.ts';
 import { noRunOutput, runStatusOutput } from './json/status.ts';
+import { describeSilentServiceWork, ProgressReporter } from './progress.ts';
 
 const redrawIntervalMs = 1000;
 
@@ -34,18 +35,25 @@ export async function showRunProgressUntilEnd(
   let loadingEstimates: Promise<void> | undefined;
   let followed: FollowRunResult;
   let last: RunState | undefined;
+  // Once the live view is drawn, any other output on its terminal would garble it.
+  const progress = new ProgressReporter(session.environment, (text) =>
+    last !== undefined && view.showNotice !== undefined ? view.showNotice(text) : session.printNotice(text),
+  );
   try {
+    progress.set(describeWait(undefined));
     followed = await actions.followRun(
       (entry, state) => {
         last = state;
         view.showEntry(entry, state);
+        progress.set(describeWait(state));
         loadingEstimates ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
       },
       interrupted.signal,
-      (progress) => view.setStepProgress?.(progress),
+      (steps) => view.setStepProgress?.(steps),
     );
     await loadingEstimates;
   } finally {
+    progress.set(undefined);
     removeListener();
     finished.abort();
     await redrawing;
@@ -54,6 +62,15 @@ export async function showRunProgressUntilEnd(
   const exit = printFollowResult(session, followed, last, json);
   const isDrained = followed.kind === 'ended' && isPausedForMaintenance(followed.state);
   return isDrainExpected && isDrained ? Exit.ok : exit;
+}
+
+function describeWait(state: RunState | undefined): string | undefined {
+  // The journal does not show whether the service is completing the pause, or about to resume or cancel the run.
+  if (state?.phase === 'paused') return 'Waiting for the service';
+  // A scheduled run may also be waiting for failed checks to pass.
+  if (state === undefined) return 'Waiting for the service to check the cluster';
+  const work = describeSilentServiceWork(state);
+  return work && `The service is ${work}`;
 }
 
 async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSignal): Promise<void> {

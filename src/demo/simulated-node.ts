@@ -19,6 +19,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Ports } from '../ports/ports.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
 import { patchRunStages } from '../stages/index.ts';
+import { inventoryDueMarkerPath } from '../inventory/deferred-refresh.ts';
 
 export interface SimulatedNodeOptions {
   readonly world: WorldSpec;
@@ -93,6 +94,7 @@ export class SimulatedNode {
     this.#service = service;
     service.start();
     await service.done.finally(() => service.retire());
+    if (this.disk.files.delete(inventoryDueMarkerPath)) await this.runCommand(['updates', '--after-run']);
   }
 
   /** Answers commands that concern proxroll's own systemd units, because the simulated hosts do not have these units. */

@@ -34,7 +34,7 @@ export interface CollectedInventory {
 }
 
 const maxConcurrentInspections = 16;
-/** How many recent runs are read to update the inventory. A few are enough, because every run ends by refreshing the inventory. */
+/** How many recent runs are read to update the inventory. A few are enough, because the inventory is refreshed after every run. */
 const maxRunsSinceRefresh = 3;
 
 /** Builds the current inventory without storing it. A machine that fails gets a row with the reason. A damaged inventory is replaced. */
@@ -136,9 +136,10 @@ function addRunRecords(
  * Returns the run's attempts to refresh package lists, keyed by the machine's title. A failed attempt must be included, because it also
  * updates the time stamp by which the age of apt's lists is judged.
  */
-function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap<string, PackageListRefreshAttempt> {
+export function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap<string, PackageListRefreshAttempt> {
   const attempts = new Map<string, PackageListRefreshAttempt>();
   if (run === undefined) return attempts;
+  for (const { machine, atMs } of run.refreshed ?? []) attempts.set(machine, { atMs });
   const error = `the refresh during run ${run.run} did not succeed`;
   for (const { id, kind, node } of run.waves.flatMap(({ steps }) => steps)) {
     if (!/(^|-)refresh$/.test(getStepKindWithoutStage(kind))) continue;

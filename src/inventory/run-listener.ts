@@ -1,12 +1,15 @@
-/** Refreshes the inventory when a run has ended or paused. */
+/** Refreshes the inventory when a run has finished, and defers that when it has paused or was cancelled. */
+import type { RunState } from '../engine/journal/run-state.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
 import { finishesWithinTimeout } from '../ports/clock.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import { collectInventory } from './refresh.ts';
 import { saveRefreshedInventory } from './save.ts';
+import { deferInventoryRefresh, isInventoryDeferred } from './deferred-refresh.ts';
 
 const refreshTimeoutMs = 2 * 60_000;
+const stoppingTimeoutMs = 5_000;
 const ignore = () => undefined;
 
 /**
@@ -16,20 +19,18 @@ const ignore = () => undefined;
  */
 export function createInventoryListener(runtime: Runtime, onError: (error: unknown) => void): RunListener {
   const { clock } = runtime.ports;
-  let isRefreshDue = false;
-  const refresh = async () => {
-    const { inventory } = await collectInventory(runtime, await discoverCluster(runtime), { fetchLists: false });
-    await saveRefreshedInventory(runtime.ports, inventory);
-  };
+  let ended: RunState | undefined;
   return {
-    onEnd: ({ kind }) => {
-      isRefreshDue = kind === 'finished' || kind === 'paused' || kind === 'abandoned';
+    onEnd: (outcome) => {
+      ended = outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned' ? outcome.state : undefined;
     },
     flush: async (isUrgent) => {
-      if (isUrgent || !isRefreshDue) return;
-      isRefreshDue = false;
-      if (!(await finishesWithinTimeout(clock, refreshTimeoutMs, refresh().catch(onError))))
-        onError(new Error('the machines did not answer within two minutes'));
+      const run = ended;
+      ended = undefined;
+      if (run === undefined || (isUrgent && !isInventoryDeferred(run))) return;
+      const work = isInventoryDeferred(run) ? deferInventoryRefresh(runtime.ports, run, isUrgent) : inspectAndSaveInventory(runtime);
+      if (!(await finishesWithinTimeout(clock, isUrgent ? stoppingTimeoutMs : refreshTimeoutMs, work.catch(onError))))
+        onError(new Error(isUrgent ? 'the service is being stopped' : 'the machines did not answer within two minutes'));
     },
     onClusterState: ignore,
     onEvent: ignore,
@@ -41,4 +42,10 @@ export function createInventoryListener(runtime: Runtime, onError: (error: unkno
     onKilled: ignore,
     waitForPending: () => Promise.resolve(),
   };
+}
+
+/** Updates the inventory from the package lists that the machines have. */
+export async function inspectAndSaveInventory(runtime: Runtime): Promise<void> {
+  const { inventory } = await collectInventory(runtime, await discoverCluster(runtime), { fetchLists: false });
+  await saveRefreshedInventory(runtime.ports, inventory);
 }

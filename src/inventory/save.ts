@@ -22,7 +22,26 @@ export class InventoryBusyError extends Error {
  * @returns The inventory as it was stored.
  * @throws DiskFullError or InventoryBusyError.
  */
-export async function saveRefreshedInventory({ store, clock }: Pick<Ports, 'store' | 'clock'>, refreshed: Inventory): Promise<Inventory> {
+export function saveRefreshedInventory(ports: Pick<Ports, 'store' | 'clock'>, refreshed: Inventory): Promise<Inventory> {
+  return withInventoryLock(ports, async () => {
+    const stored = await readInventory(ports.store);
+    return writeInventory(ports.store, stored.known ? mergeInventories(refreshed, stored.value, ports.clock.now()) : refreshed);
+  });
+}
+
+/**
+ * Changes the stored inventory, unless it is missing or damaged.
+ *
+ * @throws DiskFullError or InventoryBusyError.
+ */
+export function updateStoredInventory(ports: Pick<Ports, 'store' | 'clock'>, update: (stored: Inventory) => Inventory): Promise<void> {
+  return withInventoryLock(ports, async () => {
+    const stored = await readInventory(ports.store);
+    if (stored.known) await writeInventory(ports.store, update(stored.value));
+  });
+}
+
+async function withInventoryLock<T>({ store, clock }: Pick<Ports, 'store' | 'clock'>, work: () => Promise<T>): Promise<T> {
   const onTimeout = (): never => {
     throw new InventoryBusyError();
   };
@@ -32,8 +51,7 @@ export async function saveRefreshedInventory({ store, clock }: Pick<Ports, 'stor
   };
   const lock = await waitUntil<StoreLock>({ purpose: 'completion', timeoutMs: lockTimeoutMs, pollMs: 250, poll }, createWaitContext(clock));
   try {
-    const stored = await readInventory(store);
-    return await writeInventory(store, stored.known ? mergeInventories(refreshed, stored.value, clock.now()) : refreshed);
+    return await work();
   } finally {
     await lock.release();
   }

@@ -45,11 +45,12 @@ import { collectInventory, type CollectedInventory } from '../inventory/refresh.
 import { saveRefreshedInventory } from '../inventory/save.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { knownValue, type QueryResult } from '../model/query-result.ts';
-import { addInventoryToMetrics } from './inventory-metrics.ts';
+import { addInventoryToMetrics, omitOutdatedAllClear } from './inventory-metrics.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import { hasNamedSchedules } from '../config/schedules.ts';
 import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import type { ScheduleStatus } from '../model/run/schedule-status.ts';
+import { deferInventoryRefresh, isInventoryDeferred, listAffectedMachines } from '../inventory/deferred-refresh.ts';
 
 export interface MetricsWriter {
   /**
@@ -86,6 +87,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   let lastRun: RunState | undefined;
   /** Reading the schedules opens several journals, so it is repeated only after an event that can change them. */
   let schedules: { readonly statuses: readonly ScheduleStatus[] | undefined } | undefined;
+  /** The machines that the run has left without inspecting them again. */
+  let uninspected: readonly string[] = [];
   let isPollingApt = false;
   let queue: Promise<void> = Promise.resolve();
 
@@ -107,11 +110,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           }),
         };
         inventory ??= await readInventory(store);
-        await write(
-          await formatPrometheusMetrics(
-            inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics,
-          ),
-        );
+        const complete = inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics;
+        await write(await formatPrometheusMetrics(omitOutdatedAllClear(complete, uninspected)));
       })
       .catch(onTrouble);
   };
@@ -176,7 +176,16 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     },
     waitForPending: () => Promise.resolve(),
     flush: async (isUrgent) => {
-      if (!isUrgent && lastRun !== undefined)
+      const run = lastRun;
+      if (run !== undefined && isInventoryDeferred(run))
+        enqueueUpdate(async (history) => {
+          uninspected = listAffectedMachines(run);
+          await deferInventoryRefresh(runtime.ports, run, isUrgent).catch(onTrouble);
+          inventory = await readInventory(store);
+          if (!isUrgent && clusterState !== undefined) forecast = await readNextRunForecast(runtime, clusterState, run);
+          return history;
+        });
+      else if (!isUrgent && run !== undefined)
         enqueueUpdate(async (history) => {
           clusterState = await discoverCluster(runtime);
           const conditions = await readMachineConditions(runtime, clusterState);

@@ -3,7 +3,7 @@ import type { Config } from '../config/schema.ts';
 import { getInventoryRowStage } from '../inventory/refresh.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { assessInventory } from '../model/inventory/status.ts';
-import type { ClusterMetrics } from '../model/metrics.ts';
+import type { ClusterMetrics, NodeMetrics } from '../model/metrics.ts';
 
 /**
  * Adds the status of every machine that is configured for patching. If a machine's data is out of date, a count of 0 pending packages is
@@ -20,6 +20,16 @@ export function addInventoryToMetrics(metrics: ClusterMetrics, inventory: Invent
     nodes: metrics.nodes.map((node) => (unverified.has(`pve ${node.node}`) ? omitZeroCounts(node) : node)),
     machines: (metrics.machines ?? []).map((item) => (unverified.has(`${item.stage} ${item.machine}`) ? omitZeroCounts(item) : item)),
   };
+}
+
+/** Omits the values that would say that nothing is due on these nodes, because they were read before a run changed them. */
+export function omitOutdatedAllClear(metrics: ClusterMetrics, outdated: readonly string[]): ClusterMetrics {
+  const omitAllClear = ({ rebootDue, rebootLeft, ...node }: NodeMetrics): NodeMetrics => ({
+    ...omitZeroCounts(node),
+    ...(rebootDue !== undefined && Object.values(rebootDue).includes(true) ? { rebootDue } : {}),
+    ...(rebootLeft === true ? { rebootLeft } : {}),
+  });
+  return { ...metrics, nodes: metrics.nodes.map((node) => (outdated.includes(node.node) ? omitAllClear(node) : node)) };
 }
 
 function omitZeroCounts<T extends { readonly packages?: number; readonly security?: number }>({ packages, security, ...rest }: T) {

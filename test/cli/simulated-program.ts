@@ -65,6 +65,8 @@ export interface SimulatedProgramOptions {
   readonly stages?: Stages;
   /** This is passed on to `VirtualClock`. */
   readonly pace?: number;
+  /** Progress is reported only if this is given. */
+  readonly progressDelayMs?: number;
 }
 
 /** Holds the exit code and the output of one command. */
@@ -357,6 +359,7 @@ export class SimulatedProgram {
       clock,
       out: createTerminalOutput(stream(to.out), redactor.redact, () => undefined),
       err: createTerminalOutput(stream(to.err), redactor.redact, () => undefined),
+      ...omitUndefined({ progressDelayMs: this.#setting.progressDelayMs }),
       interactive: person !== undefined,
       startedByTimer: this.startedByTimer,
       prompt: () => Promise.resolve(undefined),

@@ -25,19 +25,24 @@ async function endRun(kind: RunExecutionResult['kind'], isUrgent: boolean, overr
   const errors: unknown[] = [];
   const runtime = { ports, config: configSchema.parse({}), stages: patchRunStages, version: '1.2.3' };
   const listener = createInventoryListener(runtime, (error) => errors.push(error));
-  listener.onEnd({ kind } as RunExecutionResult);
+  listener.onEnd({ kind, state: { phase: kind } } as RunExecutionResult);
   await clock.drive(listener.flush(isUrgent), 3_600_000);
   const stored = await clock.drive(readInventory(store), 3_600_000);
-  return { rows: stored.known ? stored.value.rows.length : 'none', errors: errors.map(String), isContacted: shell.calls > 0 };
+  const isDeferred = (await clock.drive(store.read('inventory-due'), 3_600_000)) !== undefined;
+  return { rows: stored.known ? stored.value.rows.length : 'none', errors: errors.map(String), isContacted: shell.calls > 0, isDeferred };
 }
 
-test('stores the inventory after a run has finished, paused or been cancelled', async () => {
-  for (const kind of ['finished', 'paused', 'abandoned'] as const)
-    assert.deepEqual(await endRun(kind, false), { rows: 6, errors: [], isContacted: true });
+test('stores the inventory after a run has finished', async () => {
+  assert.deepEqual(await endRun('finished', false), { rows: 6, errors: [], isContacted: true, isDeferred: false });
+});
+
+test('leaves the inventory to its own unit after a pause or a cancellation', async () => {
+  for (const kind of ['paused', 'abandoned'] as const)
+    assert.deepEqual(await endRun(kind, false), { rows: 'none', errors: [], isContacted: false, isDeferred: true });
 });
 
 test('runs no command if no run took place, or if the node is about to go down', async () => {
-  const untouched = { rows: 'none', errors: [], isContacted: false };
+  const untouched = { rows: 'none', errors: [], isContacted: false, isDeferred: false };
   assert.deepEqual(await endRun('blocked', false), untouched);
   assert.deepEqual(await endRun('leaving', false), untouched);
   assert.deepEqual(await endRun('paused', true), untouched);

@@ -4,7 +4,12 @@ import { formatStageName } from '../../config/old-spellings/names.ts';
 import { clusterMembersQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { readNextTimerStart } from '../../clients/linux/timer-schedule.ts';
-import { proxrollServiceStateQuery, startProxrollService, disableWebUi } from '../../clients/linux/proxroll-units.ts';
+import {
+  proxrollServiceStartQuery,
+  proxrollServiceStateQuery,
+  startProxrollService,
+  disableWebUi,
+} from '../../clients/linux/proxroll-units.ts';
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { hasNamedSchedules } from '../../config/schedules.ts';
 import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
@@ -73,6 +78,7 @@ import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
 import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
 import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -97,6 +103,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...createInventoryActions(runtime, listener, isServiceActive, async () => {
       if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();
     }),
+    readServiceStartMs: async () => valueOrDefault(await tryQuery(localShell, proxrollServiceStartQuery), undefined),
     remindOfDrainedNode: () => remindOfDrainedNode(runtime, listener),
     ...metricsActions,
     setServiceStatus,
@@ -198,7 +205,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     readLastStart: (schedule) => readLastStartAttempt(store, schedule),
     requestNextScheduleTurn: () => requestNextScheduleTurn(runtime, getStopSignal()),
     flushListeners: () => listener.flush(getStopSignal().aborted),
-    startService: async ({ undrain, reason, ...request }) => {
+    startService: async ({ undrain, reason, refreshed, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
@@ -216,7 +223,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
         // the resumed run.
         await clearControlRequest(store);
-        await saveRequester(store, omitUndefined({ by: caller, reason }));
+        await saveRequester(store, omitUndefined({ by: caller, reason, refreshed }));
         await saveUndrainRequest(store, undrain);
         await startUnit();
       } catch (error) {

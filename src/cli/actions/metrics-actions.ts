@@ -9,6 +9,7 @@ import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.t
 import { CommandRefusedError } from '../errors.ts';
 import { describeUnknownServiceActivity, readServiceActivity } from '../service-activity.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
+import { inspectAndSaveInventory } from '../../inventory/run-listener.ts';
 
 /** Metrics are cached for this long, so that frequent Prometheus scrapes do not put load on the nodes. */
 const metricsCacheMs = 5 * 60_000;
@@ -21,8 +22,9 @@ export function createMetricsActions(
     writeTextfile,
     serveMetrics,
     warn,
-  }: Pick<CliActionDependencies, 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
-): Pick<CliActions, 'metrics' | 'writeMetrics' | 'listen'> {
+    hasTextfileFolder,
+  }: Pick<CliActionDependencies, 'hasTextfileFolder' | 'getStopSignal' | 'writeTextfile' | 'serveMetrics' | 'warn'>,
+): Pick<CliActions, 'metrics' | 'writeMetrics' | 'inspectAfterRun' | 'listen'> {
   const { store, clock } = runtime.ports;
   const collect = async (): Promise<ClusterMetrics> => {
     const activity = await readServiceActivity({ isServiceActive });
@@ -32,6 +34,14 @@ export function createMetricsActions(
   return {
     metrics: async () => formatPrometheusMetrics(await collect()),
     writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collect())),
+    inspectAfterRun: async () => {
+      // A run that has been started or resumed meanwhile writes the metrics itself, and sees to the inventory when it ends.
+      if (await isServiceActive()) return;
+      if (hasTextfileFolder !== true) return inspectAndSaveInventory(runtime);
+      // Collecting the metrics also saves the inventory.
+      const text = await formatPrometheusMetrics(await collect());
+      if (!(await isServiceActive())) await writeTextfile(text);
+    },
     listen: async (address, onReady) => {
       let cached: { readonly figures: ClusterMetrics; readonly atMs: number } | undefined;
       const renderMetrics = async () => {

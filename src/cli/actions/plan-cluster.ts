@@ -97,13 +97,14 @@ async function checkAndPlan(
   const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
     return flagStalePackageLists(runtime, await planWithWarnings(runtime, initialState, nodes, findings));
-  const refreshFindings = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
+  const { findings: refreshFindings, refreshed } = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
   const clusterState = await discoverCluster(runtime);
-  return planWithWarnings(runtime, clusterState, nodes, [
+  const planned = await planWithWarnings(runtime, clusterState, nodes, [
     ...holdFindings,
     ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),
     ...refreshFindings,
   ]);
+  return { ...planned, refreshed };
 }
 
 async function planWithWarnings(

@@ -39,7 +39,10 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the problems as JSON')
     .action(async ({ json }: { json?: true }) => {
       const loaded = await session.environment.readConfig(session.globals);
-      const { problems, notes } = 'problems' in loaded ? { ...loaded, notes: [] } : await checkParsedConfig(session, loaded.config);
+      const { problems, notes } =
+        'problems' in loaded
+          ? { ...loaded, notes: [] }
+          : await session.progress.during('Checking the configuration', () => checkParsedConfig(session, loaded.config));
       const [problemLines, noteLines] = [problems, notes].map((some) => some.map(formatConfigProblem));
       if (json) session.printJson(configCheckOutput, { problems, notes });
       else if ('problems' in loaded || problems.length > 0) session.print([...(problemLines ?? []), ...(noteLines ?? [])].join('\n'));

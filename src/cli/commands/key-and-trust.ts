@@ -36,7 +36,8 @@ export function addSshKeyAndTrustCliCommands(program: Command, session: CliSessi
     .action(async (name: string, options: TrustOptions) => {
       const config = await session.config();
       const keys = await session.environment.machineKeys();
-      await trust(session, (await findControllerTarget(name, config, keys)) ?? (await getMachineTarget(name, config, keys)), options);
+      const scan = async () => (await findControllerTarget(name, config, keys)) ?? getMachineTarget(name, config, keys);
+      await trust(session, await session.progress.during(`Contacting ${name}`, scan), options);
     });
 }
 

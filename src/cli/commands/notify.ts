@@ -41,19 +41,23 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
       const { environment } = session;
       const loaded = await environment.loadReceivers(config);
       const message = buildTestNotification(loaded.host, environment.clock.now());
-      const results = await Promise.all(
-        known
-          .filter((name) => names.length === 0 || names.includes(name))
-          .map(async (name): Promise<NotificationTestResult> => {
-            const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
-            const receiver = loaded.receivers.find((candidate) => candidate.name === name);
-            const problems = loaded.problems
-              .filter(({ path: [group, one] }) => group === 'receivers' && one === name)
-              .map(({ what }) => what);
-            if (receiver === undefined) return { ...identity, delivered: false, why: problems.join('; ') };
-            const delivery = await loaded.deliver(receiver, message);
-            return delivery.kind === 'delivered' ? { ...identity, delivered: true } : { ...identity, delivered: false, why: delivery.why };
-          }),
+      const results = await session.progress.during('Sending the test message', () =>
+        Promise.all(
+          known
+            .filter((name) => names.length === 0 || names.includes(name))
+            .map(async (name): Promise<NotificationTestResult> => {
+              const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
+              const receiver = loaded.receivers.find((candidate) => candidate.name === name);
+              const problems = loaded.problems
+                .filter(({ path: [group, one] }) => group === 'receivers' && one === name)
+                .map(({ what }) => what);
+              if (receiver === undefined) return { ...identity, delivered: false, why: problems.join('; ') };
+              const delivery = await loaded.deliver(receiver, message);
+              return delivery.kind === 'delivered'
+                ? { ...identity, delivered: true }
+                : { ...identity, delivered: false, why: delivery.why };
+            }),
+        ),
       );
       if (json) session.printJson(notificationTestOutput, results);
       else

@@ -99,14 +99,16 @@ async function dryRun(session: CliSession, options: RunOptions): Promise<void> {
   const view = createPlainLogView(session.environment.err, session.globals.debug);
   const actions = await session.connect();
   const trigger = toTrigger(options);
-  const outcome = await actions.startOrResume({
-    nodes: node,
-    targets: session.globals.targets,
-    trigger,
-    dryRun: true,
-    onFindings: () => undefined,
-    onEvent: (entry, state) => view.showEntry(entry, state),
-  });
+  const outcome = await session.progress.during('Inspecting the machines and planning', () =>
+    actions.startOrResume({
+      nodes: node,
+      targets: session.globals.targets,
+      trigger,
+      dryRun: true,
+      onFindings: () => undefined,
+      onEvent: (entry, state) => view.showEntry(entry, state),
+    }),
+  );
   if ('plan' in outcome) {
     const preview = await predictWhetherRunMayStart(session, actions, trigger, outcome);
     if (preview.kind === 'plan-changed')
@@ -164,7 +166,10 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
   refuseIfBlocked(session, await findBlockingRun(actions), json === true);
   // With --yes, nobody has read the plan, so the run is free to plan again like a scheduled one.
   const confirmed = yes ? approved : computePlanDigest(plan);
-  await actions.startService({ nodes: node, ...omitUndefined({ plan: confirmed, ignoreWindows: now, reason: options.reason }) });
+  await actions.startService({
+    nodes: node,
+    ...omitUndefined({ plan: confirmed, ignoreWindows: now, reason: options.reason, refreshed: planned.refreshed }),
+  });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
 

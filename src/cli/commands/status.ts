@@ -18,6 +18,10 @@ import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { reportLostDrain } from '../lost-drain.ts';
 import { getRunOutcome, markIfInterrupted } from '../../engine/journal/outcome.ts';
 import { noRunOutput, runStatusOutput } from '../json/status.ts';
+import { isServiceStarting } from '../service-start.ts';
+import { isRunOver } from '../../engine/journal/run-state.ts';
+
+const watchHint = 'Watch it: proxroll status --follow';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -43,7 +47,14 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const schedules = await actions.readSchedules();
       const inventory = await actions.readInventory();
       const updates = buildInventorySummaryJson(inventory, clock.now());
-      const optionalFields = omitUndefined({ lastStart, lostDrain, nextRunAtMs: nextRun?.startsMs, schedules });
+      const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
+      const optionalFields = omitUndefined({
+        starting: isStarting || undefined,
+        lastStart,
+        lostDrain,
+        nextRunAtMs: nextRun?.startsMs,
+        schedules,
+      });
       const notes = [
         // With named schedules, each of them says why the timer did not start it.
         ...(lastStart === undefined || (schedules !== undefined && lastStart.trigger === 'timer')
@@ -56,9 +67,10 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       ];
       // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
       const state = newest === undefined || isServiceActive ? newest : markIfInterrupted({ ...newest, cancelling: undefined }, false);
-      if (state === undefined) {
+      if (state === undefined || (isStarting && isRunOver(state))) {
         if (json) return session.printJson(noRunOutput, { phase: 'none', holds, updates, ...optionalFields });
-        if (lostDrain === undefined) session.print('There has been no run on this node yet. Preview a run: proxroll plan');
+        if (isStarting) session.print(`A run is starting. ${watchHint}`);
+        else if (lostDrain === undefined) session.print('There has been no run on this node yet. Preview a run: proxroll plan');
         notes.forEach((note) => session.print(note));
         return lostDrain === undefined ? printNextScheduledRun(session, nextRun) : undefined;
       }
@@ -73,6 +85,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           ...optionalFields,
         });
       else {
+        if (isStarting) session.print(`The service has been started for this run, and is checking the cluster. ${watchHint}\n\n`);
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), earlier));
         notes.forEach((note) => session.print(note));
         // The status of a drained node already says that scheduled runs are suspended.

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseCveId } from '../../model/cves/cve-id.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { matchesMachineName, searchInventoryForCve } from '../../model/inventory/search.ts';
@@ -14,6 +14,7 @@ import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 interface UpdatesOptions {
   readonly cve?: string;
   readonly refresh?: true;
+  readonly afterRun?: true;
   readonly json?: true;
 }
 
@@ -25,7 +26,9 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .option('--json', 'print the result as JSON')
-    .action(async (name: string | undefined, { cve, refresh, json }: UpdatesOptions) => {
+    .addOption(new Option('--after-run', 'only update the inventory and the metrics, as proxroll-inventory.service does').hideHelp())
+    .action(async (name: string | undefined, { cve, refresh, afterRun, json }: UpdatesOptions) => {
+      if (afterRun) return (await session.connect()).inspectAfterRun();
       const actions = await (refresh ? session.connect() : session.connectForRecords());
       if (refresh) {
         // The daily service has no terminal. The reminder comes first, so that it is sent even if the cluster cannot be read.

@@ -145,7 +145,7 @@ export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'scheduleN
   };
 
 const hold = object<HoldStatus>({
-  node: [optional(text), 'The node. It is missing if the whole cluster is on hold.'],
+  node: [optional(text), 'The node. It is missing if the whole cluster is on hold, or if the nodes could not be listed.'],
   known: [boolean, 'False if the hold files could not be read.'],
   path: [optional(text), 'The hold file.'],
   text: [optional(text), 'Its content.'],
@@ -154,6 +154,7 @@ const hold = object<HoldStatus>({
 
 /** Only `proxroll status` prints these fields. */
 interface ClusterStatus {
+  readonly starting?: boolean;
   readonly holds?: readonly HoldStatus[];
   readonly updates?: ReturnType<typeof buildInventorySummaryJson>;
   readonly lastStart?: Omit<LastRunStartAttempt, 'state'> & { readonly state: LastRunStartAttempt['state'] | 'interrupted' };
@@ -170,6 +171,7 @@ const lastStart = object<NonNullable<ClusterStatus['lastStart']>>({
 });
 
 const clusterStatusFields: Fields<ClusterStatus> = {
+  starting: [optional(boolean), 'True if proxroll.service has been started, and has not begun or resumed a run yet (`status` only).'],
   holds: [optional(list(hold)), 'The holds on the cluster and its nodes (`status` only).'],
   updates: [optional(inventorySummary), 'A summary of the pending updates (`status` only).'],
   lastStart: [optional(lastStart), 'The last attempt to start a run, if it started none (`status` only).'],
@@ -204,7 +206,11 @@ export const runStatusOutput = named(
     temporaryChanges: [temporaryChanges, 'The changes that the run has not undone yet.', { formerly: 'loans' }],
     unhealthy: [optional(list(healthProblem)), 'What the final health check found.'],
     unfinished: [optional(list(unfinishedMachine)), 'The machines that a cancelled run left failed or partly patched.'],
-    serviceActive: [optional(boolean), 'True if proxroll.service is running (`status` only).', { formerly: 'carried' }],
+    serviceActive: [
+      optional(boolean),
+      'True if proxroll.service is running (`status` only). It is missing if systemd does not answer.',
+      { formerly: 'carried' },
+    ],
     ...clusterStatusFields,
   }),
 );

@@ -24,6 +24,15 @@ export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
   },
 );
 
+/** Returns when `proxroll.service` was last started, in whole seconds. The time is missing if it has not been started since boot. */
+export const proxrollServiceStartQuery: Query<number | undefined> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', serviceUnit, '--property=InactiveExitTimestamp', '--timestamp=unix'),
+  (text) => {
+    const [, seconds] = /^@(\d{1,11})$/.exec(parseUnitProperties(text).InactiveExitTimestamp ?? '') ?? [];
+    return seconds === undefined ? undefined : Number(seconds) * 1000;
+  },
+);
+
 /** Checks whether proxroll.timer is active. Without it, no run starts automatically. */
 export const isProxrollTimerActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'proxroll.timer'),

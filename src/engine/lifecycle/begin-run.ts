@@ -29,7 +29,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
   await releaseLockOfEndedDrain(runtime);
   const decision = await waitUntilRunMayStart(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
-  const { run, cluster: initialState, findings } = decision;
+  const { run, cluster: initialState, findings, refreshed = options.refreshed ?? [] } = decision;
   if (decision.kind === 'blocked') {
     // If another node has just started a run, that run is what made the checks fail, so the outcome is "busy" instead of "blocked".
     const wasFree = initialState.lock.known && initialState.lock.value === 'free';
@@ -57,6 +57,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
         by: options.by,
       }),
       ...omitUndefined({ reason: options.reason, isDirectStart: options.isDirectStart }),
+      ...(refreshed.length === 0 ? {} : { refreshed }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
       ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
       ...describeRunKind(runtime),

@@ -31,6 +31,7 @@ import { endSilences, keepSilencesAlive } from '../alertmanager/silences.ts';
 import { findDrainedNode } from '../journal/drained-node.ts';
 import { withUndrainAdvice } from './undrain-request.ts';
 import { readTimeline } from '../journal/timeline.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -75,6 +76,8 @@ export interface RunOptions {
   readonly reason?: string;
   /** Set if neither the timer nor a command of proxroll has started the service. */
   readonly isDirectStart?: true;
+  /** The package lists that the command has refreshed before it started the service. */
+  readonly refreshed?: readonly CompletedListRefresh[];
   readonly stop: AbortSignal;
   readonly onEvent: RunEventListener;
   /**

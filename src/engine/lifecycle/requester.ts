@@ -1,19 +1,22 @@
-/** Passes who asked for a start of the service, and why, from the command to the service. systemd itself passes on neither. */
+/** Passes from a command to the service who asked for its start and why, and which package lists the command has just refreshed. */
+import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { sanitizeRunReason } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { parseUserName } from './control-requests.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 
 export const requesterPath = 'asked-by';
 
 export interface Requester {
   readonly by?: string;
   readonly reason?: string;
+  readonly refreshed?: readonly CompletedListRefresh[];
 }
 
 /** The file is also written for an unknown user, because its absence means that the service was started with `systemctl start`. */
-export async function saveRequester(store: StateStore, { by = '', reason = '' }: Requester): Promise<void> {
-  await store.write(requesterPath, `${by}\n${reason}\n`);
+export async function saveRequester(store: StateStore, { by = '', reason = '', refreshed = [] }: Requester): Promise<void> {
+  await store.write(requesterPath, `${by}\n${reason}\n${refreshed.length === 0 ? '' : `${JSON.stringify(refreshed)}\n`}`);
 }
 
 export async function clearRequester(store: StateStore): Promise<void> {
@@ -25,6 +28,16 @@ export async function readAndClearRequester(store: StateStore): Promise<Requeste
   const text = await store.read(requesterPath);
   await clearRequester(store);
   if (text === undefined) return undefined;
-  const [by, reason] = text.split('\n');
-  return omitUndefined({ by: parseUserName(by), reason: sanitizeRunReason(reason) });
+  const [by, reason, refreshes = ''] = text.split('\n');
+  return omitUndefined({ by: parseUserName(by), reason: sanitizeRunReason(reason), refreshed: parseRefreshes(refreshes) });
+}
+
+/** A missing or damaged line only means that the run refreshes the lists itself. */
+function parseRefreshes(line: string): readonly CompletedListRefresh[] | undefined {
+  try {
+    return z.array(z.object({ machine: z.string(), atMs: z.number() })).safeParse(JSON.parse(line)).data;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
 }

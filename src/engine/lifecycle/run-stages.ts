@@ -50,6 +50,7 @@ import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
 import { getRunOutcome, wasTurnSkipped } from '../journal/outcome.ts';
 import { CancelRequestedError } from './control-requests.ts';
 import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
+import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -139,7 +140,8 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
     planned ??
     (await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
       .flatMap(getStageResultsOrEmpty)
-      .map(({ step }) => step);
+      .map(({ step }) => step)
+      .filter(({ node }) => forceRefresh || !hasFreshPackageLists(node, context));
   // An upgraded machine gets no further packages in this run, and a failed refresh would end its turn before its verification.
   const pendingSteps = steps.filter(
     ({ node }) => !isMachineFinishedOrSkipped(node, context) && !hasInstalledPackages(node, context.state()),

@@ -8,33 +8,47 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Argv } from '../../ports/shell.ts';
 import { getStageResultsOrEmpty, queryAllNonNodeStages } from '../lifecycle/run-stages.ts';
 import { isLimitedToNodes, type Runtime, type PackageListRefresh } from '../runtime.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
+
+export interface ListRefreshResult {
+  /** A finding for each machine whose lists could not be refreshed. */
+  readonly findings: readonly Finding[];
+  readonly refreshed: readonly CompletedListRefresh[];
+}
 
 /**
  * Refreshes all machines concurrently.
  *
  * @param only - The selected nodes. An empty list means all.
- * @returns A finding for each machine whose lists could not be refreshed.
+ * @param recent - The refreshes that need not be repeated. They are part of the result.
  */
 export async function refreshPackageLists(
   runtime: Runtime,
   cluster: ClusterState,
   only: readonly string[],
   onBegin: (machines: number) => void,
-): Promise<readonly Finding[]> {
+  recent: readonly CompletedListRefresh[] = [],
+): Promise<ListRefreshResult> {
   const noWaiting = AbortSignal.abort();
   const others = isLimitedToNodes(runtime, only)
     ? []
     : await queryAllNonNodeStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
   const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
-  const machines = others.flatMap(getStageResultsOrEmpty);
-  if (nodes.length + machines.length > 0) onBegin(nodes.length + machines.length);
   // A failed refresh blocks the run if it happens on a node. On any other machine it is only a warning, because the run can skip that
   // machine.
-  const refreshing = [
-    ...nodes.map((target) => refreshOneMachine(target, 'blocker', runtime)),
-    ...machines.map((target) => refreshOneMachine(target, 'warning', runtime)),
-  ];
-  return (await Promise.all(refreshing)).flat();
+  const targets = [
+    ...nodes.map((target) => ({ target, machine: target.on.name, severity: 'blocker' as const })),
+    ...others.flatMap(getStageResultsOrEmpty).map((target) => ({ target, machine: target.step.node, severity: 'warning' as const })),
+  ].filter(({ machine }) => !recent.some((refresh) => refresh.machine === machine));
+  if (targets.length > 0) onBegin(targets.length);
+  const atMs = runtime.ports.clock.now();
+  const results = await Promise.all(
+    targets.map(async ({ target, machine, severity }) => ({ machine, failures: await refreshOneMachine(target, severity, runtime) })),
+  );
+  return {
+    findings: results.flatMap(({ failures }) => failures),
+    refreshed: [...recent, ...results.flatMap(({ machine, failures }) => (failures.length === 0 ? { machine, atMs } : []))],
+  };
 }
 
 /**

@@ -30,6 +30,8 @@ import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
 import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
+import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
+import { selectRecentRefreshes } from '../planning/recent-refreshes.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -37,6 +39,8 @@ interface Observation {
   readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan?: Plan;
+  /** The refreshes from which that plan was made. */
+  readonly refreshed?: readonly CompletedListRefresh[];
 }
 
 export type RunStartDecision =
@@ -147,10 +151,11 @@ async function observeAgain(runtime: Runtime, options: RunOptions, previous: Obs
  */
 async function observeWithPlan(
   runtime: Runtime,
-  { only, trigger }: RunOptions,
+  { only, trigger, refreshed: byCommand = [] }: RunOptions,
   { run, cluster: stale }: Observation,
 ): Promise<Observation> {
-  const refreshFailures = await refreshPackageLists(runtime, stale, only, () => undefined);
+  const recent = selectRecentRefreshes(byCommand, { nowMs: runtime.ports.clock.now(), clockChanges: [] });
+  const { findings: refreshFailures, refreshed } = await refreshPackageLists(runtime, stale, only, () => undefined, recent);
   const cluster = await runtime.stages.nodes.discover(runtime);
   const scope = { run, only, refreshed: true as const, accepted: listRequestedAcceptances(trigger) };
   const findings = [...runtime.stages.nodes.check(cluster, runtime.config, scope), ...refreshFailures];
@@ -161,5 +166,5 @@ async function observeWithPlan(
     trigger.kind === 'timer' &&
     (plan.schedule !== undefined || (only.length === 0 && (runtime.onlyStages ?? runtime.targets) === undefined));
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isLimitedByApproval(plan) ? findings : undefined);
-  return { run, cluster, findings, plan };
+  return { run, cluster, findings, plan, refreshed };
 }

@@ -21,6 +21,7 @@ import type { Rollback } from './rollback.ts';
 import type { PackageChange, PackageSet } from '../packages/package-set.ts';
 import type { RunSchedule } from './run-schedule.ts';
 import type { RunTargets } from '../plan/targets.ts';
+import type { CompletedListRefresh } from './list-refresh.ts';
 
 export type RunEvent =
   | {
@@ -71,6 +72,8 @@ export type RunEvent =
       readonly reason?: string;
       /** Set if the run was started with `systemctl start`, which does not reveal its user. */
       readonly isDirectStart?: true;
+      /** The package lists that were refreshed for this run before it began. It is missing if there are none, and up to 0.5.0. */
+      readonly refreshed?: readonly CompletedListRefresh[];
       /** The settings that differ from their defaults, formatted for display. */
       readonly settings?: readonly string[];
       /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none, and up to 0.4.0. */

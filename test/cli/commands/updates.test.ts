@@ -270,9 +270,12 @@ test('gives no all-clear for a guest whose package lists a run could not refresh
 
 test('gives no all-clear for a node whose package lists a run could not refresh', async () => {
   const program = await createCluster();
+  await program.calls(['updates', '--refresh']);
   const { apt, repositories } = program.world.node('pve2');
   apt.brokenRepositories.set(repositories[0]?.uri ?? '', '401  Unauthorized');
   await program.runs();
+  assert.equal((await readStatuses(program))['pve2'], 'unknown');
+  await program.calls(['updates', '--after-run']);
   const { pve1, pve2 } = await readStatuses(program);
   assert.deepEqual({ pve1, pve2 }, { pve1: 'up-to-date', pve2: 'stale' });
 });

@@ -20,7 +20,7 @@ async function refresh(only: readonly string[], fault?: CallFault, config: objec
   const harness = await EngineHarness.create({ world, config, later: [withoutLists, withLists] });
   if (fault !== undefined) harness.faults.arm(fault);
   const announced: number[] = [];
-  const findings = await harness.drive(
+  const { findings } = await harness.drive(
     refreshPackageLists(harness.runtime, harness.context.getClusterState(), only, (machines) => void announced.push(machines)),
   );
   assert.deepEqual(harness.bugs, []);

@@ -36,6 +36,7 @@ import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { blameStoppedStorageProviders, blameUpdates } from '../steps/guest-failure-causes.ts';
 import { forgetFailuresOfRunningGuests } from '../steps/return-records.ts';
 import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
+import { hasFreshPackageLists } from '../../../engine/planning/recent-refreshes.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -50,7 +51,8 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
   const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
-  const steps = () => (approved === undefined || replan ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
+  const needsRefresh = ({ node: name }: Step) => replan || (approved === undefined && !hasFreshPackageLists(name, context));
+  const steps = () => planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue).filter(needsRefresh);
   await runParallelStepGroup('refresh', steps, context, replan);
   if (plan !== undefined) return context.getClusterState();
   // A run started by the systemd timer waits longer for the checks to pass, because a backup job may have started in the same minute.
