@@ -3,11 +3,12 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
 import { installPackage } from '../operator/install.ts';
-import { captureAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
+import { runAsOperatorOrThrow } from '../operator/terminal.ts';
 import { copyGitRepository, gitUrl, prepareNpmCache } from '../packages/git-source.ts';
 import { installFakePvedaemon } from '../page/fake-pvedaemon.ts';
-import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import type { Verdict } from '../verification/verdict.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
+import { createCommandVerifier } from '../operator/verify-command.ts';
 
 /**
  * Installs proxroll from git on the first node, and tries the situations in which the service cannot be installed or used.
@@ -75,14 +76,4 @@ systemctl is-active proxroll.timer && systemctl is-enabled proxroll-resume.servi
       /path=\/usr\/bin\/proxroll /,
     ),
   ];
-}
-
-/** Returns a function that runs a script on the first node, and requires its exit code and output to be as given. */
-function createCommandVerifier(cluster: LabCluster) {
-  return async (requirement: string, script: string, exitCode = 0, pattern = /^/): Promise<Verdict> => {
-    const outcome = await captureAsOperator(cluster, script);
-    const output = `${outcome.stdout}${outcome.stderr}`;
-    const isMet = outcome.exitCode === exitCode && pattern.test(output);
-    return createVerdict(requirement, isMet ? [] : [`exit code ${outcome.exitCode}: ${output.trim().slice(-300)}`]);
-  };
 }

@@ -17,6 +17,7 @@ import { createPageVisitor } from '../page/visitor.ts';
 import { formatVerdicts, printHeading, printSection } from '../verification/report.ts';
 import { createVerdict, type Verdict } from '../verification/verdict.ts';
 import { buildProxmoxPackage, cveIds, daemonPath, listApplicationPackages, listKernelPackages } from './packages.ts';
+import { verifyCodeCache, verifyShortWaits } from './short-waits.ts';
 
 export async function proveUpdates(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`updates, ${suite}`);
@@ -38,9 +39,9 @@ export async function proveUpdates(labRun: LabRun, { deb, suite }: LabRequest): 
   await installFakePvedaemon(cluster, root);
   await runAsOperatorOrThrow(cluster, 'proxroll hold pve2 && proxroll web on');
 
-  const verdicts = [...(await verifyPending(cluster)), ...(await verifyInstalled(cluster))];
+  const verdicts = [...(await verifyPending(cluster)), ...(await verifyShortWaits(cluster)), ...(await verifyInstalled(cluster))];
   await configure('when-needed');
-  verdicts.push(...(await verifyRunning(cluster)), ...(await verifyUnreachable(cluster)));
+  verdicts.push(...(await verifyRunning(cluster)), ...(await verifyUnreachable(cluster)), ...(await verifyCodeCache(cluster)));
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }
