@@ -57,8 +57,8 @@ answering answers any any-plan anything anyway apart api api.err.devicebusy api.
 api.err.nositecontext api.err.ubic2fatokenrequired apk apk-refresh apk-upgrade appear appeared appears application applied applies
 apply applychanges applying approval approve approved approved-plans approved.json apt apt-cache apt-config
 apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-status apt.conf apt_config arch architecture archive archive-space
-archive_prefix archives are args argument arguments argv arm arm-ha around array arrived as ask asked asked-by askedatms asks
-assert assign assume-yes async at at-once at-work attempt attempts attention attributes audit auth auth_insecure
+archive_prefix archives are args argument arguments argv arm arm-ha around array arrive arrived as ask asked asked-by askedatms
+asks assert assign assume-yes async at at-once at-work attempt attempts attention attributes audit auth auth_insecure
 auth_insecure_client_key_type auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed
 auth_insecure_keys_creatable auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets
 authentication authority authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-submitted autoclean autofs
@@ -140,12 +140,12 @@ hold_paths holder holds home home-assistant-os homedir hook hook-result hook.end
 hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts
 hosts-guests hostshell hour hours household.yaml how hrs http httprequesterror https hugepages hung hup i i915 id id_ed25519
 id_like id_net_name identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe
-image images images.filter implicit import imported impossible in in-flight in-use inactive include includes incompatible
-incomplete inconsistent index index+1 indextargets indirect info information information_source informational ingrub ingrub.known
-ingrub.value init initramfs initrd input input-data inrelease insecure inside inspect inspected inst install installation
-installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery installing
-installs installtime instead int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet
-interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id
+image images images.filter implicit import imported impossible in in-flight in-use inactive inactiveexittimestamp include includes
+incompatible incomplete inconsistent index index+1 indextargets indirect info information information_source informational ingrub
+ingrub.known ingrub.value init initramfs initrd input input-data inrelease insecure inside inspect inspected inst install
+installation installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery
+installing installs installtime instead int intel intel-microcode intel-tdx intended interface interfaces interferes internal
+internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id
 invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_running iscertain iscsi iscsidirect isgrub iskernel isn
 isnode iso isolated isownreboot issue issued issuer issues it item items its itself j job job-failed job_name jobs join joined
 journal journal_stream journalctl journaldamagederror journaled journals json judging just k kb keep keep-all keep-back
@@ -211,76 +211,77 @@ pem pending period periodic perl permanently permission permissions persists per
 pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pglog_hardlimit pgp phase phased phrase physical pib pick picks pid pin
 pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned
 pins.value.pinnedfornextboot pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
-plan.moved plan.revised planned planner plans platform please plugged plus pm podman podman-restart.service point policies policy
-pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags
-pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive
-possible possibly post post-invoke post-invoke-success postinst postponed power power-cycle ppid pre-invoke precheck precondition
-predict prefer preferences prefers prefetch-drain prefix preparation prepare prepared preparing present present.length
-present.some presents pretty_name prevent prevents previous previously print print-uris print_new_entries printed printf prints
-priorities priority private privileges probably probe problem problems problems.html procedure proceed process processes
-processess processing processstoppederror produced program programs programss progress prometheus promises property prose protect
-protect-off protect.failed protected proto prove provide provides provisioned provisioner provisioner-password-file proxlb
-proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool
-proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve
-proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-guard
-proxroll-new proxroll-page proxroll-page-act.socket proxroll-page.service proxroll-page.socket proxroll-part
-proxroll-resume.service proxroll-update proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.conf proxroll.json
-proxroll.rules.yml proxroll.service proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect
-proxy_hosts proxyautodetect prune-backups pruning ps pub public publickey published pubout purge purged_snapdirs purging push put
-put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm
-pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test
-pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr
-pvestatd pvetest pveversion pwd q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga qi qm qmcreate
-qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qu queried query-status querying querystring question
-queued quick quick-boots quiet quincy quorate quorum quorum_votes quot quotes r rahz raid raid-complete raise ran rand raspbian
-raw rbd rc-service re-enable re-enabled reach reachable reached reaches reactivated read read-only read-rejections readable
-readbootkernelconfiguration reader reading readlink readonlycommand reads ready really reason reasons rebalance rebalancing reboot
-reboot-due reboot-method reboot-only reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel
-reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild receive receive_guests received receiver
-receives recent recent_crash recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover
-recovered recovering recovery recovery_deletes recreate recur red reduce redundancy reef references refresh refresh-cluster
-refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered regression
-regular rehearse reinstall reinstalled reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects
-rejoin rejoin.deadline rejoin.kernel-error rejoined release release-boot release-ceph release-interfaces release-packages
-release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version release.gpg released
-releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remember remember-guest
-remote remove remove-job remove_job removed removes removing remv rename renamed renamed-interface renames renew renewal renewed
-renewing renews reordered repair repair_dpkg repairable repaired repairing repeat repeat-maintenance-request repeated repeats
-replace replaced replaced-programs replaces replacing replica replica-migration replicas replicate replication replication.cfg
-repo_uri repoid repoquery report reported reportformat reporting reports repositories repository req reqopt request request-again
-request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested requesting requests
-require require-osd-release require_osd_release required requirements requires resend reserve reset reset-failed resets resilver
-resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources
-resources.cfg respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration restart-needed
-restart-osds restart-over-ssh restart_for_fixes restartcount restarted restarting restarts restartsec restore restored restores
-restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retry
-retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returning returns
-reuid reverse review revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rm rmdir rng0 rocky role roles roll
-roll-back rollback rollback.failed rolled rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated
-rotates rotating_light route routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rule ruled rules
-rules.cfg run run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine
-running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rz s safe
-safely safety said sake samba same same-run sandboxed sat saturday save save-log save_env saved saved_entry savedentry saving saw
-say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape
-scrape_configs scraped scrapes script scripts scrub sdn search searched second seconds secret secrets section secure security
-security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage
-sends sent separate separately series serve served server serverauth servers serves service service-type service.d service.killed
-services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings setup several
-severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens shortly should show
-show-error show-keys showformat showhold shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting
-shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced
-silences silent similar simulate simulated since single site site-wide sites six size sizes skip skipped skippedmachines slaves
-sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps
-snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so socket sockets soft soft-reboot
-softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise source
-source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spare spares sparesstopped spbstest special
-specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srvrestart srvstop ss ssh
-ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sta
-stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here
-start-job start-operation start-osds start-update started starting starts starttls startup stat state states static static_configs
-stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout step step-ca step.abandoned
-step.acting step.done step.retried step.started steps steps.planned still still-up stop stop-daemons stop-guests stop-or-pause
-stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers
+plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman podman-restart.service point
+policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
+pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
+portals ports positive possible possibly post post-invoke post-invoke-success postinst postponed power power-cycle ppid pre-invoke
+precheck precondition predict prefer preferences prefers prefetch-drain prefix preparation prepare prepared preparing present
+present.length present.some presents pretty_name prevent prevents previous previously print print-uris print_new_entries
+print_pins printed printf prints priorities priority private privileges probably probe probes problem problems problems.html
+procedure proceed process processes processess processing processstoppederror produced program program.js programs programss
+progress prometheus promises property prose protect protect-off protect.failed protected proto prove provide provides provisioned
+provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug
+proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers
+proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll
+proxroll-changelog proxroll-config proxroll-config.5 proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket
+proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer
+proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers
+proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune-backups pruning ps pub public
+publickey published pubout purge purged_snapdirs purging push put put-back puts pve pve-cluster pve-container pve-enterprise
+pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning
+pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm
+pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest pveversion pwd q qa qcow2 qdevice
+qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus
+qmrestore qmstart qnetd qq qs qu queried query-status querying querystring question queued quick quick-boots quiet quincy quorate
+quorum quorum_votes quot quotes r rahz raid raid-complete raise ran rand raspbian raw rbd rc-service re-enable re-enabled reach
+reachable reached reaches reactivated read read-only read-rejections readable readbootkernelconfiguration reader reading readlink
+readonlycommand reads ready really reason reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only reboot-request
+reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting
+rebootonly reboots rebuild rebuilt receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash
+recently recipe recipes recommended record recorded recording records recover recovered recovering recovery recovery_deletes
+recreate recur red reduce redundancy reef references refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing
+refuse refused refusedcommanderror refuses regid registered regression regular rehearse reinstall reinstalled reject rejected
+rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined
+release release-boot release-ceph release-interfaces release-packages release-sources release-space release-sysctl
+release-unfinished release-upgrade.service release-version release.gpg released releases reliably reload reloaded reloading
+relocate rely remain remain-after-exit remaining remains remember remember-guest remote remove remove-job remove_job removed
+removes removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg
+repairable repaired repairing repeat repeat-maintenance-request repeated repeats replace replaced replaced-programs replaces
+replacing replica replica-migration replicas replicate replication replication.cfg repo_uri repoid repoquery report reported
+reportformat reporting reports repositories repository req reqopt request request-again request-ha-move request-ha-state
+request.env request_start request_start_balance request_stop requested requesting requests require require-osd-release
+require_osd_release required requirements requires resend reserve reset reset-failed resets resilver resilvered resilvering
+resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources resources.cfg respond responding
+responds response rest restart restart-ceph restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh
+restart_for_fixes restartcount restarted restarting restarts restartsec restore restored restores restoring restrict restricted
+result result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused
+retry_minutes retrying return return.deadline return.failed return_guests returned returning returns reuid reverse review revoked
+rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rm rmdir rng0 rocky role roles roll roll-back rollback
+rollback.failed rolled rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light
+route routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rule ruled rules rules.cfg run run.abandoned
+run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known running.value
+runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rz s safe safely safety said sake
+samba same same-run sandboxed sat saturday save save-log save_env saved saved_entry savedentry saving saw say says sbin scan
+schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped
+scrapes script scripts scrub sdn search searched second seconds secret secrets section secure security security-fix security-fixes
+security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
+separately series serve served server serverauth servers serves service service-type service.d service.killed services serving
+session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings setup several severity sh sha-1
+sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens shortly should show show-error show-keys
+showformat showhold shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid
+side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar
+simulate simulated since single site site-wide sites six size sizes skip skipped skippedmachines slaves sleep sloppy slow slowest
+small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps snapshot snapshot-delete
+snapshot-of-locked-guest snapshot.json snapshots snippets so socket sockets soft soft-reboot softrebootscount software-defined
+solved some somebody someone something soon sooner sort sortbitwise source source_monotonic_timestamp sourcelist sourceparts
+sources sources-switched space spare spares sparesstopped spbstest special specify spent spice split split-brain
+splitcommandlineatspaces sport spvetest squid src srcpkgcache srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen
+ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sta stable stage stages stale stall
+stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here start-job start-operation
+start-osds start-update started starting starts starttls startup stat state states static static_configs stats status
+status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout step step-ca step.abandoned step.acting
+step.done step.retried step.started steps steps.planned still still-up stop stop-daemons stop-guests stop-or-pause stop-osds
+stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers
 storage.cfg storage_servers storages store stored stores stranded strange strict string structure stuck sub subj subject
 subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn subsystem succeed succeeded success successful
 successfully such sudo sudoers suitable suite suites suits summary sun sunday supervise support support_end supported supports
@@ -308,19 +309,19 @@ unsupported until until-acting until-resumed untold untried unusable unused unve
 update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand updated
 updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upid uplink upload
 uptime uptimes uptodate urgent uris url us usable usage usb usb.cfg use use-pty used user users userspacetimestampmonotonic uses
-using usr usual usually usw utc utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value variable vcpus ve
-vendor verbose verification verified verify verifying version version_codename version_id versions veth vga vgname vgpu view
-virtiofs visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void
-volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown
-vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-server want wants warn warned
-warning warnings warns was watch watchdog way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday
-weeks went went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while
+using usr usual usually usw utc utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value variable
+variables vcpus ve vendor verbose verification verified verify verifying version version_codename version_id versions veth vga
+vgname vgpu view virtiofs visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc
+vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate
+vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-server want wants warn
+warned warning warnings warns was watch watchdog way wc wd web web-interface web.listen-address webhook webserviceerror wed
+wednesday weeks went went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while
 white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
 with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with_components withdraw withdraw-maintenance-request
 withheld withhold within without without-effect word work work-left work-remaining worked working works worse would writable write
-write-rejections writes writing written wrong wrote x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
-x-updated-csrf-token x0a x20 x509 x509v3 xdev xo y yaml year yellow yes yet you your yourself z zfs zfs-initramfs
-zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zod zone zones.cfg zpool zstd zypper
+write-code-cache write-rejections writes writing written wrong wrote x x-api-key x-csrf-token x-gotify-key x-pem-file
+x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xo y yaml year yellow yes yet you your yourself z zfs
+zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -374,9 +375,9 @@ pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns pla
 precheck precondition present preventsSuccess priorities probes problem problems process processors program protectedGuests
 proxies proxlb proxpatch purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand
 ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly
-rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe recordedChanges redundancy redundantVolumes
-refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
-remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
+rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe recordedChanges redact redundancy redundantVolumes
+refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays
+remedy remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
 requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restarts restoresNode result
 resumedByTimer resumedPauses returnedInRun rollback rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome
 running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules
@@ -392,9 +393,9 @@ title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes tota
 uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
 unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests
 unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unresponsive unsettledPgs untilMs
-unusable unused unusedFixes upForS upToDate update updateCommand updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url
-usage use usedBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids
-vncClipboard volume volumes voteLossDelayMs votes waitingKernels waitsFor waitsForSeries wanted warnings wasInUse watchdogStays
-wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld without withoutSnapshot word words work
-worsening wrong zfs zfsPools
+unusable unused unusedFixes upForS upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink
+uptimeMs uptimeS uri url usage use usedBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid
+vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingKernels waitsFor waitsForSeries wanted warnings
+wasInUse watchdogStays wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld without withoutSnapshot
+word words work worsening wrong zfs zfsPools
 `;
