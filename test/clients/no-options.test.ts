@@ -46,7 +46,7 @@ import { scriptSyntaxErrorQuery } from '../../src/stages/pve/clients/web-interfa
 import { diskSizesQuery } from '../../src/stages/pve/clients/disk-sizes.ts';
 import { isShareUsableQuery } from '../../src/clients/proxmox/storage-status.ts';
 import { calendarStartsQuery } from '../../src/clients/linux/timer-schedule.ts';
-import { controlUnits } from '../../src/clients/linux/service-setup.ts';
+import { controlUnits, writeCodeCache } from '../../src/clients/linux/service-setup.ts';
 import * as systemd from '../../src/clients/linux/systemd.ts';
 import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
 import { nextBootInterfaceNameQuery } from '../../src/stages/pve/clients/release-upgrade/interface-names.ts';
@@ -102,6 +102,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   scriptSyntaxErrorQuery: [scriptSyntaxErrorQuery],
   calendarStartsQuery: [calendarStartsQuery],
   controlUnits: [(word) => controlUnits(at, 'stop', [word])],
+  writeCodeCache: [(word) => writeCodeCache(at, '/usr/bin/node', word)],
   withAptStatusOutput: [],
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],

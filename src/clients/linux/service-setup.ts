@@ -1,6 +1,13 @@
 /** Runs the commands with which `proxroll service` does the work of the Debian package's maintainer scripts. */
 import { systemUserFile } from '../../model/installation/service-files.ts';
-import { commandTimeoutsMs, mutatingCommand, readOnlyCommand, runCommandOrThrow, type HostShell } from '../core/command.ts';
+import {
+  assertNotCliOption,
+  commandTimeoutsMs,
+  mutatingCommand,
+  readOnlyCommand,
+  runCommandOrThrow,
+  type HostShell,
+} from '../core/command.ts';
 import { createUnparsableOutputError, rawQuery, textQuery, tryQuery, type Query } from '../core/query.ts';
 import { parseUnitProperties } from './systemd.ts';
 
@@ -33,7 +40,7 @@ export async function createWebUiUser(hostShell: HostShell): Promise<void> {
 
 /** Returns the reason if the program could not write its code cache. */
 export async function writeCodeCache(hostShell: HostShell, nodeJsPath: string, programPath: string): Promise<string | undefined> {
-  const command = mutatingCommand(commandTimeoutsMs.systemdStop, nodeJsPath, programPath, '--write-code-cache');
+  const command = mutatingCommand(commandTimeoutsMs.systemdStop, nodeJsPath, assertNotCliOption(programPath), '--write-code-cache');
   const result = await tryQuery(hostShell, textQuery(command, String));
   return result.known ? undefined : result.why;
 }

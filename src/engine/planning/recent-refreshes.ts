@@ -22,5 +22,5 @@ export function hasFreshPackageLists(machine: string, context: RunContext): bool
   if (plan !== undefined) return own.length > 0;
   // An administrator or a hook may have changed the repositories.
   if (pauses.length > 0 || hooks.length > 0) return false;
-  return own.length > 0 && selectRecentRefreshes(own, readTimeline(context)).length > 0;
+  return selectRecentRefreshes(own, readTimeline(context)).length > 0;
 }

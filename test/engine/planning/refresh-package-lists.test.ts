@@ -12,7 +12,8 @@ const nas = { name: 'nas', own: false, ssh: { user: 'root', address: '10.99.0.50
 const withLists: MachinePatchStage = {
   ...withoutLists,
   name: 'servers',
-  refresh: () => Promise.resolve([{ on: nas, refresh: ['apt-get', 'update'], step: buildMachineStep('servers:refresh') }]),
+  refresh: () =>
+    Promise.resolve([{ on: nas, refresh: ['apt-get', 'update'], step: { ...buildMachineStep('servers:refresh'), node: 'nas' } }]),
 };
 
 async function refresh(only: readonly string[], fault?: CallFault, config: object = {}) {
@@ -58,3 +59,21 @@ for (const [headline, host, does, severity, seen] of failures)
     assert.match(findings[0]?.evidence ?? '', seen);
     assert.match(findings[0]?.advice ?? '', /apt-get (\S+ )*update$/);
   });
+
+test('returns the recent refreshes and those that succeeded, and repeats none', async () => {
+  const world = { ...threeNodeWorld, machines: { '10.99.0.50': { name: 'nas' } } };
+  const harness = await EngineHarness.create({ world, later: [withLists] });
+  harness.faults.arm({ host: 'pve2', command: 'apt-get', does: exits('E: Failed to fetch') });
+  const recent = ['pve1', 'pve9', 'nas'].map((machine) => ({ machine, atMs: 1 }));
+  const { refreshed } = await harness.drive(
+    refreshPackageLists(harness.runtime, harness.context.getClusterState(), [], () => undefined, recent),
+  );
+  assert.deepEqual(
+    refreshed.map(({ machine }) => machine),
+    ['pve1', 'pve9', 'nas', 'pve3'],
+  );
+  assert.deepEqual(
+    harness.commands.filter((command) => command.endsWith(' update')).map((command) => command.split(':')[0]),
+    ['pve2', 'pve3'],
+  );
+});
