@@ -93,6 +93,9 @@ const maxCommandLength = 100;
 
 /** Shortens a long command for an error message. It drops whole arguments, because a partial secret would not be redacted. */
 export function abbreviateCommandLine([program, ...args]: Argv): string {
+  // The options of systemd-run would use up the space before the program that has failed is named.
+  const wrapped = program === 'systemd-run' && args[0] === '--pipe' ? args[args.indexOf('--') + 1] : undefined;
+  if (wrapped !== undefined) return `${program} … ${formatCommandLine([wrapped])} …`;
   let shown: Argv = [program];
   for (const argument of args) {
     const longer: Argv = [...shown, argument];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError, UnparsableOutputError } from '../../../src/clients/core/command.ts';
+import { wrapToRunOutsideSandbox } from '../../../src/clients/linux/sandbox.ts';
 import { abbreviateCommandLine, ShellError } from '../../../src/ports/shell.ts';
 
 const argv = ['qm', 'start', '101'] as const;
@@ -23,4 +24,8 @@ for (const [error, message] of cases)
 
 test('shortens a long command line without cutting an argument', () => {
   assert.equal(abbreviateCommandLine(['curl', '--user', 'x'.repeat(100), '--silent']), 'curl --user …');
+});
+
+test('names the program of a command that runs outside the sandbox', () => {
+  assert.equal(abbreviateCommandLine(wrapToRunOutsideSandbox(['kexec', '--load', '/boot/vmlinuz'], 300)), 'systemd-run … kexec …');
 });
