@@ -14,7 +14,10 @@ async function assertPrintsLine(program: SimulatedProgram, command: string, expe
 
 for (const command of ['pause', 'updates', 'updates pve2'])
   test(`${command} prints the command that ends a drain on its own line`, async () => {
-    await assertPrintsLine(await createDrainedProgram(), command, 'proxroll undrain pve2');
+    const program = await createDrainedProgram();
+    // proxroll-inventory.service does this after a drain.
+    await runCommand(program, 'updates --after-run');
+    await assertPrintsLine(program, command, 'proxroll undrain pve2');
   });
 
 test('status prints the command that releases a hold on its own line, but not one that the reason quotes', async () => {

@@ -19,8 +19,9 @@ import { listSourceStrings, placeholder } from '../source-strings.ts';
 const toSet = (...lines: readonly string[]) => new Set(lines.flatMap((line) => line.split(' ')));
 const distinct = (texts: readonly string[]) => [...new Set(texts)];
 
-/** These files hold scripts that proxroll runs, HTML, reference text, patterns, or commands that are never part of a sentence. */
-const withoutAdvice = /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax)\.ts$/;
+/** These files hold scripts that proxroll runs, HTML, reference text, patterns, word lists, or commands that are never part of a sentence. */
+const withoutAdvice =
+  /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|source-words)\.ts$/;
 const sourceMessages = distinct(
   listSourceStrings().flatMap(({ file, text }) => (withoutAdvice.test(file) ? [] : text.replaceAll(placeholder, '9').split('\n'))),
 ).filter((text) => text.includes(' '));
