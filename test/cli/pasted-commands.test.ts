@@ -28,19 +28,20 @@ async function pauseAtHook(after: readonly string[]): Promise<SimulatedProgram> 
   return program;
 }
 
-test('the pasted command of a hook runs with its variables and arguments', async (context) => {
+test('the pasted command of a hook runs with its variables', async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-paste-'));
   context.after(() => rmSync(folder, { recursive: true }));
-  const script = join(folder, 'put into pool');
-  writeFileSync(script, 'env | grep ^PROXROLL_ | sort; printf "<%s>\\n" "$@"');
-  const program = await pauseAtHook(['/bin/sh', script, 'on', 'two  spaces', "it's", '$HOME; (x)', 'last,']);
+  const script = join(folder, 'join-pool(1)');
+  writeFileSync(script, '#!/bin/sh\nenv | grep ^PROXROLL_ | sort', { mode: 0o755 });
+  const program = await pauseAtHook(['/usr/local/sbin/join-pool(1)']);
   for (const command of ['loans', 'status', 'report']) {
     const printed = await printNarrow(program, command);
     assert.equal(printed.includes('proxroll resume'), command !== 'loans', command);
     const lines = printed.filter((line) => line.includes('PROXROLL_'));
     assert.notEqual(lines.length, 0, command);
     for (const line of lines) {
-      const { stdout, stderr } = spawnSync('sh', { input: `${line}\n`, encoding: 'utf8', env: { PATH: process.env['PATH'] } });
+      const input = `${line.replace('/usr/local/sbin', folder)}\n`;
+      const { stdout, stderr } = spawnSync('sh', { input, encoding: 'utf8', env: { PATH: process.env['PATH'] } });
       assert.deepEqual(`${stdout}${stderr}`.trimEnd().split('\n'), [
         'PROXROLL_HOOK=load balancer',
         'PROXROLL_KIND=node',
@@ -49,13 +50,17 @@ test('the pasted command of a hook runs with its variables and arguments', async
         'PROXROLL_OUTCOME=success',
         'PROXROLL_PHASE=after',
         'PROXROLL_RUN=20260301-0400-a601',
-        '<on>',
-        '<two  spaces>',
-        "<it's>",
-        '<$HOME; (x)>',
-        '<last,>',
       ]);
     }
+  }
+});
+
+test('a hook with arguments is named instead of printed, so no line runs it without them', async () => {
+  const program = await pauseAtHook(['/usr/local/sbin/pool', 'add', 'kq7Zr2mw']);
+  for (const command of ['loans', 'status', 'report']) {
+    const printed = await printNarrow(program, command);
+    assert.match(printed.join(' '), /run the after command of hook load balancer, with the variables PROXROLL_/, command);
+    assert.doesNotMatch(printed.join('\n'), /kq7Zr2mw|^PROXROLL_.* \/usr\/local\/sbin\/pool/m, command);
   }
 });
 
