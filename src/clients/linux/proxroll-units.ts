@@ -27,8 +27,10 @@ export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
 /** Returns when `proxroll.service` was last started, in whole seconds. The time is missing if it has not been started since boot. */
 export const proxrollServiceStartQuery: Query<number | undefined> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', serviceUnit, '--property=InactiveExitTimestamp', '--timestamp=unix'),
-  (text) => {
-    const [, seconds] = /^@(\d{1,11})$/.exec(parseUnitProperties(text).InactiveExitTimestamp ?? '') ?? [];
+  (text, source) => {
+    const { InactiveExitTimestamp: timestamp } = parseUnitProperties(text);
+    if (timestamp === undefined) throw createUnparsableOutputError(source, 'the start of the service', text);
+    const [, seconds] = /^@(\d{1,11})$/.exec(timestamp) ?? [];
     return seconds === undefined ? undefined : Number(seconds) * 1000;
   },
 );
