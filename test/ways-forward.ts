@@ -211,7 +211,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
         due: [],
         nodes: { pve2: { pending: [{ name: 'pve-qemu-kvm', to: '10.2.1-1' }] } },
         config: { guests: { canaries: { 102: 'db' } } },
-        do: [{ when: 'apt upgrade begins on pve2', person: 'kills-guest', guest: 102 }],
+        do: [{ when: 'pve/pve2/rejoin done', person: 'kills-guest', guest: 102 }],
       },
       accept: ['pve2/canary/102'],
     },

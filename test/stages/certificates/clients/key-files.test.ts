@@ -40,6 +40,7 @@ import {
   installPendingKeyPair,
   type TlsKeyPairPaths,
 } from '../../../../src/stages/certificates/clients/key-files.ts';
+import { posixQuoteAll } from '../../../../src/model/text/posix-quote.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
 import { findKeyPairProblem, findCertificateProblems, findSigningRequestProblems } from '../../../../src/stages/certificates/x509.ts';
 
@@ -63,10 +64,22 @@ after(() => {
 });
 
 /** Runs the signing command as the CA's user would. */
+/** The arguments of a configured command are masked in its output, but those of proxroll's own scripts are not. */
+function saveAsScript(command: readonly string[]): readonly [string, string] {
+  const script = join(authority, 'sign');
+  writeFileSync(script, `exec ${posixQuoteAll(command)}\n`);
+  return ['sh', script];
+}
+
 function sign(request: string, ca = 'ca', password = ''): Promise<IssuedCertificate> {
   const words = [`${ca}.crt`, `${ca}.key`].map((name) => join(authority, name));
   const command = ['sh', '-c', opensslSignScript, 'sign', ...words, '397', password === '' ? '' : join(authority, password)] as const;
-  return signCertificateRequest(at, { kind: 'command', command, root: readFileSync(join(authority, `${ca}.crt`), 'utf8') }, request, 397);
+  return signCertificateRequest(
+    at,
+    { kind: 'command', command: saveAsScript(command), root: readFileSync(join(authority, `${ca}.crt`), 'utf8') },
+    request,
+    397,
+  );
 }
 
 async function renewed(files: TlsKeyPairPaths): Promise<IssuedCertificate> {
@@ -208,7 +221,7 @@ test('picks the actionable line when the CA fails to sign', async () => {
   writeFileSync(join(folder, 'step'), '#!/bin/sh\necho step 22.12.3\n', { mode: 0o755 });
   const step = ['env', `PATH=${folder}:/usr/bin:/bin`, 'sh', '-c', stepCaSignScript, 'sign', 'admin', 'password', '397'] as const;
   assert.match(
-    await refusal(signCertificateRequest(at, { kind: 'command', command: step, root: '' }, request, 397)),
+    await refusal(signCertificateRequest(at, { kind: 'command', command: saveAsScript(step), root: '' }, request, 397)),
     /^step is missing, or another program/,
   );
   rmSync(folder, { recursive: true });
