@@ -344,13 +344,17 @@ const manualRestartGraceMs = 2 * 60_000;
  *
  * @throws PauseError
  */
-function assertOnbootGuestsRunning({ id, node }: WaitForNodeRecoveryStep, down: ClusterCheckResult['down'], context: RunContext): void {
-  if (getStepElapsedMs({ id }, context) < manualRestartGraceMs) return;
+function assertOnbootGuestsRunning(step: WaitForNodeRecoveryStep, down: ClusterCheckResult['down'], context: RunContext): void {
+  const { node } = step;
+  if (getStepElapsedMs(step, context) < manualRestartGraceMs) return;
   const titles = down.map(({ title }) => title).join(', ');
   const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  const [state, evidence] = mayHaveRebooted(step, context)
+    ? ['back', `${node} has finished starting its guests at boot, but did not start ${it}`]
+    : ['upgraded', `the run has neither rebooted ${node} nor stopped ${it}`];
   throw new PauseError('guest.lost', {
-    headline: `${node} is back, but ${titles} ${does} not running`,
-    evidence: `${node} has finished starting its guests at boot, but did not start ${it}`,
+    headline: `${node} is ${state}, but ${titles} ${does} not running`,
+    evidence,
     advice: `check the task log of ${node} and start ${it}, then: proxroll resume (you can resume even if you leave ${it} stopped)`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
