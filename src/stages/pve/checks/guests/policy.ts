@@ -69,7 +69,7 @@ function findPolicyProblem(guest: GuestFacts, context: PreflightContext): Policy
       kind: 'block',
       mayServeCluster: mayServeCluster(guest, cluster),
       severity,
-      evidence: `block${formatPolicySource(guest, config)}`,
+      evidence: 'block',
     };
   return policy === 'leave' && isHaManagedGuest(guest, cluster) ? { kind: 'left-to-ha', severity, evidence: 'leave' } : undefined;
 }
@@ -110,7 +110,7 @@ function describePolicyProblem(
       const settings = [...working.slice(0, 1), ...suggestHoldingBackReboots(guests, context)];
       return toFinding(
         `${isOne ? 'keeps' : 'keep'} ${node} from rebooting`,
-        `${their} policy is ${problem.evidence}`,
+        `${their} policy is ${problem.evidence}${formatPolicySources(guests, context.config)}`,
         problem.mayServeCluster && settings.length > 0 ? settings : [{ how: `stop ${them}` }, ...settings],
       );
     }
@@ -140,11 +140,14 @@ function mayServeCluster(guest: GuestFacts, cluster: ClusterState): boolean {
   );
 }
 
-/** Names the line of the configuration file that sets the guest's policy, if there is one. */
-function formatPolicySource(guest: GuestFacts, config: Config): string {
-  const path = ['guests', 'policy', getGuestPolicySelector(guest, config)];
-  const keyLabel = formatConfigKeyWithLocation(config, path);
-  return keyLabel === path.join('.') ? '' : `, by ${keyLabel}`;
+/** Names the lines of the configuration file that set the guests' policies, if there are any. */
+function formatPolicySources(guests: readonly GuestFacts[], config: Config): string {
+  const keyLabels = guests.flatMap((guest) => {
+    const path = ['guests', 'policy', getGuestPolicySelector(guest, config)];
+    const keyLabel = formatConfigKeyWithLocation(config, path);
+    return keyLabel === path.join('.') ? [] : [keyLabel];
+  });
+  return keyLabels.length === 0 ? '' : `, by ${formatList([...new Set(keyLabels)])}`;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Tests the advice for guests that have more than one obstacle, or one that only seems to be an obstacle. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseConfigText } from '../../../../../src/config/load.ts';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../../../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { gib } from '../../../../../src/model/text/format.ts';
@@ -173,5 +174,18 @@ test('reports the guests that one entry blocks together', () => {
   assert.deepEqual(
     findings.map(({ headline, evidence, fixes }) => [headline, evidence, fixes?.[0]?.how]),
     [['vm 101 and vm 102 keep pve1 from rebooting', 'their policy is block', 'stop them']],
+  );
+});
+
+test('reports the guests that separate entries block together', () => {
+  const loaded = parseConfigText('guests.policy.101: block\nguests.policy.102: block\n', 'config.yaml');
+  assert.ok('config' in loaded);
+  const findings = runCheck('guest-policy', {
+    cluster: clusterState({ nodes: buildThreeNodes(), guests: [guest(101), guest(102)] }),
+    config: loaded.config,
+  });
+  assert.deepEqual(
+    findings.map(({ evidence }) => evidence),
+    ['their policy is block, by guests.policy.101 (config.yaml:1) and guests.policy.102 (config.yaml:2)'],
   );
 });
