@@ -145,6 +145,8 @@ function showUnit(process: SimProcess, args: readonly string[], [name = '']: rea
   if (name === '') return showManager(process, requested);
   if (requested.includes('Conflicts')) return showConflicts(process, args);
   if (requested.includes('ExecStart')) return showThirdPartyServices(process, args);
+  // No simulated unit records its start, and systemd prints an empty time for a unit that has never started.
+  if (requested.includes('InactiveExitTimestamp')) process.out('InactiveExitTimestamp=');
   const values = getUnitProperties(process.world, process.node, name);
   for (const property of properties) {
     if (requested.length > 0 && !requested.includes(property)) continue;
