@@ -99,6 +99,8 @@ function migrate(
   const { run, observed } = situation;
   const blockers = observed.migrationBlockers(guest, cluster);
   if (blockers === 'not-now') return [];
+  // A member list without the guest's own node is from a split cluster, and would also hide the better targets.
+  if (cluster.nodes.some(({ name, online }) => name === guest.node && !online)) return [];
   const reserved = {
     memory: getMemoryReservedForHaMoves(guest.node, cluster, run),
     disks: getStorageReservedForMoves(listActiveGuestMoves(run), cluster),

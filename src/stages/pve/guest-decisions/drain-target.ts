@@ -4,7 +4,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { chooseMigrationTarget, type MigrationTargetChoice } from '../placement/targets.ts';
+import { chooseMigrationTarget, wouldReturnFrom, type MigrationTargetChoice } from '../placement/targets.ts';
 import {
   findPlannedTargetNode,
   getMemoryReservedForMoves,
@@ -37,8 +37,12 @@ export function chooseDrainTarget(
     ),
     ...omitUndefined({ planned: findPlannedTargetNode(guest, guest.node, run) }),
   };
-  // A node to which this guest has already failed to migrate is only tried again if no other node can take the guest.
+  // A node to which this guest has already failed to migrate is only tried again if no other node can take the guest, or if the guest
+  // could not return from the other one.
   const exclude = getAttempts(situation, guest.vmid).failures.map(({ to }) => to);
   const untried = chooseMigrationTarget(guest, cluster, config, { ...options, exclude });
-  return 'refused' in untried ? chooseMigrationTarget(guest, cluster, config, options) : untried;
+  const returns = (choice: MigrationTargetChoice): boolean => 'node' in choice && wouldReturnFrom(choice.node, guest, cluster, config);
+  if (exclude.length === 0 || returns(untried)) return untried;
+  const repeated = chooseMigrationTarget(guest, cluster, config, options);
+  return 'refused' in untried || returns(repeated) ? repeated : untried;
 }

@@ -115,12 +115,16 @@ export function chooseMigrationTarget(
   const together = placeGuests([guest, ...(options.alsoLeaving ?? [])], cluster, config, options);
   const chosen = together.placed.find((entry) => entry.vmid === guest.vmid)?.node;
   const usable = candidates.flatMap(({ node, obstacles }) => (obstacles.length === 0 ? [node] : []));
-  // A guest cannot come back from a newer release, or with a new uid, unless its own node is upgraded. So other nodes are preferred.
-  const isReturnable = (node: string): boolean =>
-    !isOnNewerRelease(node, guest.node, cluster) && !isOneWayTarget(node, guest.node, cluster, config);
-  const returnable = config.return_guests === true ? usable.filter(isReturnable) : [];
+  const returnable = usable.filter((node) => wouldReturnFrom(node, guest, cluster, config));
   const preferred = returnable.length > 0 ? returnable : usable;
   return { node: preferred.find((node) => node === chosen) ?? preferred[0] ?? first.node };
+}
+
+/** A guest cannot come back from a newer release, or with a new uid, unless its own node is upgraded. */
+export function wouldReturnFrom(node: string, guest: GuestFacts, cluster: ClusterState, config: PlacementConfig): boolean {
+  return (
+    config.return_guests === true && !isOnNewerRelease(node, guest.node, cluster) && !isOneWayTarget(node, guest.node, cluster, config)
+  );
 }
 
 export interface UnplaceableGuest {
