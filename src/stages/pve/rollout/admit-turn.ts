@@ -1,5 +1,5 @@
 /** Submits what the node stage plans again in the middle of a run for admission. A refusal throws a `PauseError`. */
-import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
+import { dpkgAuditQuery, installedPackagesQuery, listPackagesNeedingReinstall, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
@@ -44,10 +44,15 @@ export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, cont
  */
 async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest: PackageSet, context: RunContext): Promise<boolean> {
   if (context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.firstAtMs === undefined) return false;
-  const installed = await runQuery(getHostShell(context, node), installedPackagesQuery);
-  const changes = planned.changes.filter(
+  const shell = getHostShell(context, node);
+  const installed = await runQuery(shell, installedPackagesQuery);
+  const listed = planned.changes.filter(
     (change) => rest.changes.every(({ name }) => name !== change.name) && !isPackageChangePending(change, installed),
   );
+  // dpkg lists a new package with its version as soon as it begins to unpack it.
+  const hasNewPackages = listed.some(({ from }) => from === undefined);
+  const unfinished = hasNewPackages ? listPackagesNeedingReinstall(await runQuery(shell, dpkgAuditQuery)) : [];
+  const changes = listed.filter(({ name }) => !unfinished.includes(name));
   if (changes.length > 0) await context.record({ type: 'packages.added', node, changes, wereInstalled: true });
   return true;
 }
