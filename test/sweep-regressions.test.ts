@@ -18,3 +18,13 @@ test('one refused command does not keep a guest out of the plan', async () => {
   for (let fromMs = 10_000; fromMs <= 13_000; fromMs += 250)
     await assertSurvives('backup-freezes-a-container-on-its-own-node', 'refused', fromMs);
 });
+
+test('the stored alert is removed from the peers if its receivers are removed between two attempts', async () => {
+  for (let fromMs = 72_000; fromMs <= 73_500; fromMs += 100)
+    await assertSurvives('nobody-is-to-be-told-any-more-when-the-own-node-is-back', 'own node power cut', fromMs);
+});
+
+test('a drain does not choose its target while the cluster is split', async () => {
+  for (let fromMs = 2_000; fromMs <= 3_000; fromMs += 250)
+    await assertSurvives('mixed-versions-drain-prefers-an-old-node', 'link cut for a minute', fromMs);
+});

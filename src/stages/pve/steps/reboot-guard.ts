@@ -24,7 +24,9 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
     await forEachPeer(peers, async (peer) => {
       if (await hasGuardTimer(peer, context)) return;
       const messages = notBack?.(context.state(), peer, afterS * 1000);
-      const messageFlag = messages === undefined ? {} : { hasMessages: true as const };
+      // An interrupted attempt may have stored messages for receivers that have been removed since.
+      const hadMessages = listGuards(context).some((change) => change.node === peer && change.hasMessages === true);
+      const messageFlag = messages === undefined && !hadMessages ? {} : { hasMessages: true as const };
       await context.record({
         type: 'change.made',
         change: { kind: 'guard', node: peer, awaited: node, unit: rebootTimeoutAlertUnitName(run), ...messageFlag },
