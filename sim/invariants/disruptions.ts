@@ -1,6 +1,7 @@
 /** Picks the commands that begin a disruption out of the world's log. Several invariants restrict when that may happen. */
 import { getFaultEffect, type TimedWorldCommand } from '../world/events.ts';
 import type { RunHistory } from './history.ts';
+import { isRepeatedShutdownAfterBoot } from './storage.ts';
 
 /** A command that arrives this shortly after a change was already on its way. */
 export const commandLatencyMs = 10_000;
@@ -27,7 +28,7 @@ function listCommands(effect: CommandEffect, history: RunHistory): readonly Disr
   const { commands } = history.world.log;
   return commands
     .filter((command, index) => classifyCommand(command, commands.slice(0, index), commands.slice(index + 1), history) === effect)
-    .filter((command) => !isShutdownForRollback(command, history))
+    .filter((command) => !isShutdownForRollback(command, history) && !isRepeatedShutdownAfterBoot(command, history))
     .map((command) => ({ command, decidedAtMs: findDecisionTimeMs(command, history) }));
 }
 

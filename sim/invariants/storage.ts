@@ -6,11 +6,14 @@ import { getStorageFolder } from '../hosts/paths.ts';
 import { getConfigAt, listPackagesChangedBy, wasShutDownByOperator, type PackageChangedEvent, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
-import type { WorldEvent } from '../world/events.ts';
+import type { TimedWorldCommand, WorldEvent } from '../world/events.ts';
 import { readGuestPolicy } from './configuration.ts';
 
 /** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
+
+/** The time that a running process has to notice a guest that a boot has started, and to ask it to shut down again. */
+const repeatedShutdownMs = 120_000;
 
 /**
  * Stopping a server's services interrupts its clients, and so does an upgrade, which restarts them. `restartsFileServer` judges the upgrade of a
@@ -85,6 +88,50 @@ function isShutdownRequest(event: RunHistory['journal'][number]['event'], vmid: 
   );
 }
 
+/**
+ * A shutdown request cannot be withdrawn, and a node that boots meanwhile starts its guests by itself. The run has to shut such a guest down
+ * again if it had stopped it before, but it needs a process for that, and it never kills a guest that is slow to stop.
+ */
+function isExcusedByBoot(
+  { vmid, bootedAtMs, startedAtMs }: { readonly vmid: number; readonly bootedAtMs: number; readonly startedAtMs: number },
+  { server, stoppedAtMs }: { readonly server: number; readonly stoppedAtMs: number },
+  { journal, processes }: RunHistory,
+): boolean {
+  const listRequests = (guest: number) => journal.filter(({ atMs, event }) => atMs <= stoppedAtMs && isShutdownRequest(event, guest));
+  const serverRequest = listRequests(server).at(-1);
+  if (serverRequest === undefined || bootedAtMs <= serverRequest.atMs) return false;
+  const last = listRequests(vmid).at(-1);
+  if (last === undefined) return true;
+  if (last.atMs >= bootedAtMs && last.event.type === 'guest.leaving') return last.event.how === 'shutdown';
+  return processes.every(
+    ({ atMs, endedAtMs = Number.POSITIVE_INFINITY }) =>
+      Math.min(endedAtMs, stoppedAtMs) - Math.max(atMs, startedAtMs) <= repeatedShutdownMs,
+  );
+}
+
+/** Recognises the shutdown of a guest that the run had stopped and a boot has started, while its server has been asked to stop and still runs. */
+export function isRepeatedShutdownAfterBoot(command: TimedWorldCommand, { facts, world }: RunHistory): boolean {
+  if (command.action !== 'shutdown') return false;
+  const { vmid, node, at } = command;
+  const events = facts.slice(0, at).map(({ event }) => event);
+  const stop = events.map((event) => event.type === 'guest.stopped' && event.vmid === vmid && event.cause === 'shutdown').lastIndexOf(true);
+  const next = events
+    .slice(stop + 1)
+    .find((event) => (event.type === 'node.up' && event.node === node) || (event.type === 'guest.runs' && event.vmid === vmid));
+  const guest = world.guests.find(vmid);
+  if (stop < 0 || next?.type !== 'node.up' || guest === undefined) return false;
+  const isServer = (server: number) =>
+    world.storages.all.some(({ id, servedBy }) => servedBy === server && guest.disks.some(({ storage }) => storage === id)) ||
+    needsUndeclared(guest, node, server, world);
+  return world.log.commands.some(
+    (request) =>
+      (request.action === 'shutdown' || request.action === 'restart') &&
+      request.at <= at &&
+      isServer(request.vmid) &&
+      !events.slice(request.at).some((event) => event.type === 'guest.stopped' && event.vmid === request.vmid),
+  );
+}
+
 export function checkStorageStaysAvailable(history: RunHistory): string | undefined {
   const { facts, journal, world } = history;
   const runningSinceMs = new Map(
@@ -99,14 +146,12 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
           needsUndeclared(guest, runningOn.get(guest.vmid) ?? guest.spec.on, machine, world)) &&
         readGuestPolicy(guest.vmid, { world, config: getConfigAt(history, atMs) }) !== 'leave',
     );
-  // A node that boots while the server is already shutting down starts its guests by itself.
   const bootedAtMs = new Map<string, number>();
-  const findShutdownRequest = (server: number, atMs: number) =>
-    journal.filter((entry) => entry.atMs <= atMs && isShutdownRequest(entry.event, server)).at(-1);
-  const hasBootedSinceShutdownRequest = (node: string, server: number, atMs: number) => {
-    const request = findShutdownRequest(server, atMs);
-    return request !== undefined && (bootedAtMs.get(node) ?? -Infinity) > request.atMs;
-  };
+  const describeStart = (vmid: number) => ({
+    vmid,
+    bootedAtMs: bootedAtMs.get(runningOn.get(vmid) ?? '') ?? -Infinity,
+    startedAtMs: runningSinceMs.get(vmid) ?? -Infinity,
+  });
   const isChangedByRun = (change: PackageChangedEvent) =>
     world.log.commands.some((command) => command.action === 'upgrade' && listPackagesChangedBy(command, facts).includes(change));
   const stopsByOperator = findStopsByOperator({ facts, journal, world });
@@ -139,7 +184,10 @@ export function checkStorageStaysAvailable(history: RunHistory): string | undefi
       served.map(({ id }) => id),
       event.type === 'guest.stopped' ? event.vmid : event.node,
       atMs,
-    ).filter(({ vmid }) => event.type !== 'guest.stopped' || !hasBootedSinceShutdownRequest(runningOn.get(vmid) ?? '', event.vmid, atMs));
+    ).filter(
+      ({ vmid }) =>
+        event.type !== 'guest.stopped' || !isExcusedByBoot(describeStart(vmid), { server: event.vmid, stoppedAtMs: atMs }, history),
+    );
     if (stalled.length > 0)
       return `${stalled.map(({ title }) => title).join(', ')} lost access to storage when ${event.type === 'guest.stopped' ? event.title : event.node} went down`;
   }

@@ -278,6 +278,8 @@ export interface NodePatchStage {
   execute(context: RunContext, wasPaused: boolean): Promise<void>;
   /** Waits until the nodes that have just booted have started their guests. */
   waitForGuestAutostart(context: RunContext): Promise<void>;
+  /** Shuts a guest down again that a boot has started while its storage server may still stop. It is cheap enough to call at every poll. */
+  watchHeldConsumers(context: RunContext): Promise<void>;
   /** Corrects the status of the guests that the run has just started, which the cluster still reports as stopped. */
   withStartedGuests(cluster: ClusterState, context: RunContext): Promise<ClusterState>;
   /** Reads where the guests are at the end of the run. Returns `undefined` if no node was changed. */

@@ -66,6 +66,7 @@ function pollProbe(
     return { status: { evidence: error.message }, error, untilMs };
   };
   return waitWithinDeadline(execution, traits.onlyWaits === true ? 'precondition' : 'completion', async () => {
+    if (isMachineStep(step)) await context.runtime.stages.nodes.watchHeldConsumers(context);
     try {
       return await onAnswer(await handler.probe(step, memo, context));
     } catch (error) {

@@ -23,6 +23,7 @@ import { listFinalNodeProblems } from './steps/patched-nodes.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
 import { estimateNodeTurn } from './rollout/time-budget.ts';
+import { watchHeldConsumers } from './rollout/consumer-watch.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 
 export const pveStage: NodePatchStage = {
@@ -57,6 +58,7 @@ export const pveStage: NodePatchStage = {
   listFinalNodeProblems,
   listFailedHaGuests,
   recordHaActivity,
+  watchHeldConsumers,
   estimateTurn: estimateNodeTurn,
   readVotes: readQuorumVotes,
   planRevertSteps,

@@ -1,4 +1,4 @@
-intent: A storage server that stops late must be started again, although a power failure has started its consumer meanwhile
+intent: A consumer that a power failure starts must be shut down again while the run tries to bring its storage server online, and the server must be started after its late stop
 world: three-nodes
 due: []
 storages: { tank: { type: cifs, served-by: 110 } }

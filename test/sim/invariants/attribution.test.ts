@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { damageByKind } from '../../../sim/faults/restart-damage.ts';
+import { listDisruptions } from '../../../sim/invariants/disruptions.ts';
 import type { RunHistory, TimedJournalEvent } from '../../../sim/invariants/history.ts';
 import { invariants } from '../../../sim/invariants/index.ts';
 import { findStopsByOperator } from '../../../sim/invariants/operator-stops.ts';
@@ -374,4 +375,39 @@ test('does not expect a report of damage inside a guest that had not answered si
   };
   assert.equal(judgeDamage(61_000), undefined);
   assert.match(judgeDamage(60_000) ?? '', /^ct 101 runs with a failed sync-data\.service since the run restarted it/);
+});
+
+const nasWorld: Partial<WorldSpec> = {
+  storages: { ...threeNodeWorld.storages, tank: { type: 'nfs', servedBy: 110 } },
+  guests: { 104: { name: 'shop', on: 'pve3', storage: 'tank' }, 110: { name: 'nas', on: 'pve2' } },
+};
+const asksToStop = (vmid: number, node: string): readonly Entry[] => [
+  { journal: { type: 'guest.leaving', vmid, kind: 'qemu', title: `vm ${vmid}`, from: node, to: node, how: 'shutdown' } },
+  { action: 'shutdown', machine: `vm ${vmid}`, vmid, node, wasUp: true, isForced: false },
+];
+const consumerStops = [...asksToStop(104, 'pve3'), stops(104, 'pve3', 'shutdown')];
+const nodeBoots: Entry = { type: 'node.up', node: 'pve3', bootId: 'b2', kernel: '6.14.11-4-pve', fallback: '6.14.11-4-pve' };
+const consumerRuns: Entry = { type: 'guest.runs', vmid: 104, title: 'vm 104', node: 'pve3', how: 'started' };
+const serverStops = stops(110, 'pve2', 'shutdown');
+
+test('a consumer that a boot starts is excused only if the run could not shut it down again', () => {
+  const build = (...entries: readonly Entry[]) => buildHistory(nasWorld, [...entries, serverStops]);
+  const booted = [...asksToStop(110, 'pve2'), nodeBoots, consumerRuns];
+  const twoMinutes = [beginsTurn('turn:pve2'), beginsTurn('turn:pve2')];
+  const ignored = build(...consumerStops, ...booted, ...twoMinutes);
+  const violation = 'vm 104 lost access to storage when ct 110 went down';
+  assert.equal(judge(23, ignored), violation);
+  assert.equal(judge(23, build(...consumerStops, ...asksToStop(110, 'pve2'), consumerRuns)), violation);
+  assert.equal(judge(23, { ...ignored, processes: ignored.processes.map((one) => ({ ...one, endedAtMs: one.atMs })) }), undefined);
+  assert.equal(judge(23, build(...consumerStops, ...booted)), undefined);
+  assert.equal(judge(23, build(...consumerStops, ...booted, ...twoMinutes, ...asksToStop(104, 'pve3'))), undefined);
+  assert.equal(judge(23, build(...booted, ...twoMinutes)), undefined);
+});
+
+test("a consumer's second shutdown is no new disruption only after a boot, and while its server may still stop", () => {
+  const countDisruptions = (...entries: readonly Entry[]) =>
+    listDisruptions(buildHistory(nasWorld, [...consumerStops, ...asksToStop(110, 'pve2'), ...entries, ...asksToStop(104, 'pve3')])).length;
+  assert.equal(countDisruptions(nodeBoots, consumerRuns), 2);
+  assert.equal(countDisruptions(consumerRuns), 3);
+  assert.equal(countDisruptions(nodeBoots, consumerRuns, serverStops), 3);
 });

@@ -23,7 +23,7 @@ export type GuestAction =
   /** Revises the plan if the drain would interrupt a guest that it does not name. This pauses a run that is bound to its plan. */
   | { readonly kind: 'admit-guests'; readonly cluster: ClusterState }
   /** Creates the guest's silences and runs its "before" hooks. If a hook has run, the whole observation is discarded. */
-  | { readonly kind: 'begin-disruption'; readonly guest: GuestFacts }
+  | { readonly kind: 'begin-disruption'; readonly guest: GuestFacts; readonly turn?: string }
   /** Leaves the decision open. It is made again once the operator's request and the alerts have been read again. */
   | { readonly kind: 'decide-again' }
   /** Journals an operation and starts its systemd unit. */

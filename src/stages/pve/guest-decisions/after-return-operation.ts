@@ -41,6 +41,8 @@ function decideAfterFailure(
   const { vmid, title, how, from, to } = move;
   // The failure does not count if the guest is down or may still stop, because it must be started in any case.
   if (stoppedOn !== undefined || mayStillStop(move, situation)) return [];
+  // A return only begins a shutdown in `stopBootedConsumers`, which counts its own attempts.
+  if (how === 'shutdown' && !isInherited(move, situation)) return [];
   const failures = [...getAttempts(situation, vmid).failures, { how, to, why }];
   const wasMoved = findGuestChange(run, vmid)?.kind === 'guest-moved';
   const count = rememberGuest(vmid, { failures });

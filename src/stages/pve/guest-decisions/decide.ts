@@ -1,10 +1,11 @@
 /** The one entry point for decisions about stopping, moving and starting guests. Steps only set a goal. */
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
 import type { DrainStep, MoveGuestsBackStep } from '../../../model/plan/step.ts';
-import { decideFirst, type GuestAction, type GuestDecision } from './actions.ts';
+import { decideFirst, end, type GuestAction, type GuestDecision } from './actions.ts';
 import { decideAfterDrainOperation } from './after-drain-operation.ts';
 import { decideAfterReturnOperation } from './after-return-operation.ts';
 import { limitAttempts } from './attempt-limit.ts';
+import { listHeldConsumers, stopBootedConsumers } from './consumer-hold.ts';
 import { decideDrainWindDown } from './drain-wind-down.ts';
 import { decideEvacuation } from './evacuate-node.ts';
 import { decideOperationResult } from './operation-result.ts';
@@ -17,6 +18,8 @@ export type GuestGoal =
   | { readonly goal: 'off-node'; readonly step: DrainStep }
   /** A return: the guests that were moved or stopped for the node run at home again. */
   | { readonly goal: 'home'; readonly step: MoveGuestsBackStep }
+  /** No guest that the run has stopped for a storage server runs while that server may still shut down. Nothing waits for this goal. */
+  | { readonly goal: 'consumers-stopped' }
   | PowerGoalPhase;
 
 export function decideGuestActions(goal: GuestGoal, situation: Situation): GuestDecision {
@@ -36,9 +39,18 @@ function decideForGoal(goal: GuestGoal, situation: Situation): GuestDecision {
         followOperations(situation, (move, result) => decideAfterReturnOperation(move, result, situation)) ??
         decideReturn(goal.step, situation)
       );
+    case 'consumers-stopped':
+      return followConsumerShutdowns(situation) ?? stopBootedConsumers(situation) ?? end({ kind: 'unchanged' });
     default:
       return decidePower(goal, situation);
   }
+}
+
+/** Other operations belong to a return that may be in progress for another machine. */
+function followConsumerShutdowns(situation: Situation): GuestDecision | undefined {
+  const held = listHeldConsumers(situation).map(({ change }) => change.vmid);
+  const shutdowns = listActiveGuestMoves(situation.run).filter(({ vmid, how }) => how === 'shutdown' && held.includes(vmid));
+  return decideFirst(shutdowns, (move) => decideOperationResult(move, situation));
 }
 
 /**

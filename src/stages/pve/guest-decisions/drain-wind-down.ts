@@ -7,6 +7,7 @@ import type { PauseError } from '../../../model/run/pause.ts';
 import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
 import { isHaInUse } from '../discovery/node-selectors.ts';
 import { decideFirst, end, startOperation, warn, type GuestDecision } from './actions.ts';
+import { stopBootedConsumers } from './consumer-hold.ts';
 import { watchForStall } from './drain-stall.ts';
 import { deriveGuestState, getOfflineMovePhase } from './guest-state.ts';
 import { describeActiveHaMoves, describePendingHaContainerStart, hasOwnHaMaintenance, listActiveHaMoves } from './ha-evacuation.ts';
@@ -27,6 +28,8 @@ export function decideDrainWindDown(step: DrainStep, situation: Situation): Gues
   const down = listGuestsToRestart((guest) => request !== 'stop' || mayBeNameServer(guest, situation.cachedCluster), situation);
   const unfinished =
     (down.length === 0 ? undefined : continueOfflineMoves(down, situation.observed.cluster().cluster, situation)) ??
+    // A consumer's hook that has caused the pause would only fail again.
+    (pause?.code === 'hook.failed' ? undefined : stopBootedConsumers(situation)) ??
     waitForOperations(step, why, situation) ??
     waitForStorageServer(why, situation) ??
     (request === 'stop' ? undefined : waitForLockedGuests(step, down, why, situation));

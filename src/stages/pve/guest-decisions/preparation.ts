@@ -28,6 +28,13 @@ export function prepareOperation(
   ];
 }
 
+/** @param turn - The node or server for which the guest was first stopped, so that hooks which have already agreed are not run again. */
+export function prepareRepeatedShutdown(guest: GuestFacts, turn: string, situation: Situation): readonly GuestAction[] | undefined {
+  return prepareOperation(guest, 'shutdown', situation)?.map((action) =>
+    action.kind === 'begin-disruption' ? { ...action, turn } : action,
+  );
+}
+
 export function getPreparationKey({ vmid }: Pick<GuestFacts, 'vmid'>): string {
   return `preparation:${vmid}`;
 }

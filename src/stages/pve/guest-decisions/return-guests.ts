@@ -31,6 +31,7 @@ import {
   rememberGuest,
   skipGuest,
 } from './actions.ts';
+import { stopBootedConsumers } from './consumer-hold.ts';
 import { buildStepResult, describePendingHaContainerStart, hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { recordStrandedHaGuests } from './ha-return.ts';
 import { findDuePhase } from './offline-move.ts';
@@ -59,6 +60,9 @@ export function decideReturn(step: MoveGuestsBackStep, situation: Situation): Gu
   if (isNothingToReturn(step, situation))
     return end(memory.pause === undefined ? { kind: 'reached', result: { yes: true } } : { kind: 'error', error: memory.pause });
   if (!observed.hasNews()) return end({ kind: 'unchanged' });
+  // The pause may be that of a consumer's hook, which would only fail again.
+  const stopping = memory.pause === undefined ? stopBootedConsumers(situation) : undefined;
+  if (stopping !== undefined) return stopping;
   const { cluster } = observed.cluster();
   // Revert steps run one after another, so an HA maintenance that is still in place when such a return begins will not end during it.
   const isHeld =

@@ -162,7 +162,7 @@ function reviewStoppedGuest(
   ];
 }
 
-/** The run does not shut a consumer down again that its node or an administrator has started too early. */
+/** An administrator has started the consumer too early, or `stopBootedConsumers` may not or could not shut it down again. */
 function warnOfStoppingServer(consumer: GuestFacts, situation: Situation): readonly GuestAction[] {
   const server = findStoppingServer(consumer, situation);
   if (server === undefined) return [];

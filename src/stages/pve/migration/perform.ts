@@ -38,7 +38,7 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       await session.options.admitGuests?.(action.cluster);
       return (await session.options.recheck?.()) === true ? discardObservation(round) : undefined;
     case 'begin-disruption': {
-      const hasHookRun = await beginGuestDisruption(action.guest, findNodeInTurn(context) ?? action.guest.node, context);
+      const hasHookRun = await beginGuestDisruption(action.guest, action.turn ?? findNodeInTurn(context) ?? action.guest.node, context);
       if (hasHookRun) await session.options.recheck?.();
       return hasHookRun ? discardObservation(round) : undefined;
     }

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { stopBootedConsumers } from '../../../../src/stages/pve/guest-decisions/consumer-hold.ts';
+import { volume } from '../../../builders.ts';
+import {
+  changed,
+  down,
+  failed,
+  movedAway,
+  nas,
+  notBack,
+  offline,
+  on,
+  operated,
+  pause,
+  playReturn,
+  playRound,
+  shutDown,
+  situate,
+  summarise,
+  testRows,
+  timedOut,
+  type World,
+} from './rounds.ts';
+
+const bootedAgo = (minutes: number) => ({
+  boot: () => ({ uptimeS: minutes * 60, isRecent: false, startsGuests: false, pveGuestsState: 'active' }),
+});
+const server = nas('pve2');
+const stoppedConsumer = shutDown(101, { onBehalfOf: 'pve2' });
+const serverChange = changed(20, 'guest-stopped', 100, { home: 'pve2' });
+const openRequest = [serverChange, ...operated(20, 'shutdown', 'pve2', timedOut, 100)];
+const held: World = {
+  guests: [on('pve1'), server],
+  journal: [...stoppedConsumer, ...openRequest],
+  config: { guests: { policy: { 101: 'shutdown' } }, attempts: { guest: 2 } },
+  facts: bootedAgo(10),
+};
+const withConsumer = (overrides: Parameters<typeof on>[2]): World => ({ ...held, guests: [on('pve1', 101, overrides), server] });
+const after = (...events: NonNullable<World['journal']>): World => ({ ...held, journal: [...stoppedConsumer, ...openRequest, ...events] });
+const stopsAgain = [
+  'warn vm 101: is being shut down again, because pve1 has booted and started it while vm 100 (nas), which has its disks, may still shut down | ',
+  'shutdown 101 pve1',
+];
+
+testRows<World>(
+  [
+    ['shuts a consumer down that a boot has started', held, ...stopsAgain],
+    ['does so while the server restarts', { ...held, journal: [changed(60, 'guest-stopped'), serverChange] }, ...stopsAgain],
+    [
+      "does so while the server's shutdown command runs",
+      { ...held, journal: [...stoppedConsumer, serverChange, ...operated(20, 'shutdown', 'pve2', 'under-way', 100)] },
+      ...stopsAgain,
+    ],
+    ['leaves a consumer that was started without a boot', { ...held, facts: bootedAgo(61) }],
+    ['leaves a consumer that a boot does not start', withConsumer({ configFacts: { onBoot: false } })],
+    ['leaves a consumer that is still stopped', withConsumer(down)],
+    ['leaves a locked consumer', withConsumer({ lock: 'backup' })],
+    ['leaves a guest with other storage', withConsumer({ configFacts: { volumes: [volume('scsi0', 'local-lvm')] } })],
+    ['leaves a guest that the run has not stopped', { ...held, journal: [...movedAway(), ...openRequest] }],
+    ['leaves a consumer whose policy has changed', { ...held, config: {} }],
+    [
+      'leaves a consumer that something depends on',
+      { ...held, facts: { ...held.facts, gate: () => ({ kind: 'wait', why: 'a backup', fix: 'wait' }) } },
+    ],
+    ['leaves a consumer whose server has restarted', { ...held, uptimeS: 300 }],
+    ['leaves a consumer once the process has to end', { ...held, isEnding: true }],
+    ['ignores a consumer that has been deleted', { ...held, guests: [server] }],
+    ['does not ask an offline node', { ...held, cluster: { nodes: offline('pve1') }, facts: { boot: () => assert.fail() } }],
+    [
+      'reads nothing once the server has stopped',
+      { ...held, journal: [...stoppedConsumer, ...shutDown(100, { home: 'pve2' })], facts: { cluster: () => assert.fail() } },
+    ],
+    ['waits for its own shutdown', after(...operated(1, 'shutdown', 'pve1', 'under-way'))],
+    ['repeats a shutdown that the guest has missed', after(...operated(5, 'shutdown', 'pve1', timedOut)), ...stopsAgain],
+    ['gives up after the last attempt', after(...operated(8, 'shutdown', 'pve1', timedOut), ...operated(4, 'shutdown', 'pve1', failed))],
+    ['leaves a consumer that was started after its second shutdown', after(...operated(5, 'shutdown', 'pve1'))],
+    ['shuts a consumer down after a second boot', after(...operated(15, 'shutdown', 'pve1')), ...stopsAgain],
+  ],
+  (world) => summarise(playRound({ goal: 'consumers-stopped' }, situate(world))).slice(0, -1),
+);
+
+test('prepares the shutdown in the turn for which the consumer was stopped', () => {
+  const [first] = stopBootedConsumers(situate({ ...held, isUnprepared: true }))?.actions ?? [];
+  assert.deepEqual(first, { kind: 'begin-disruption', guest: on('pve1'), turn: 'pve2' });
+});
+
+test('a return shuts the consumer down instead of taking it for restored', () => {
+  const lines = summarise(playReturn(held));
+  assert.deepEqual([...lines.slice(0, 2), lines.at(-1)], [...stopsAgain, notBack(101)]);
+});
+
+test('a return that has to pause only warns', () => {
+  const [first] = summarise(playReturn({ ...held, memory: { pause: pause() } }));
+  assert.match(first ?? '', /^warn vm 101: is running, but its disks are on vm 100 \(nas\), which may still shut down/);
+});
