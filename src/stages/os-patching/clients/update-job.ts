@@ -25,7 +25,8 @@ const maxLineLength = 500;
  * - `dd` copies the output without buffering it, and only its end is kept. The reader stays for as long as a daemon holds the pipe open.
  * - `INVOCATION_ID` is removed because it makes Podman attach new containers to the job's unit.
  * - `APT_CONFIG` gives the pins to every apt that the command starts. The file is emptied at the end, because daemons inherit the variable.
- * - A delivered recipe is removed before the result is written. After a crash, the next job removes it with the whole folder.
+ * - The command, which may contain a secret, and a delivered recipe are removed before the result is written. After a crash, the next job
+ *   removes them with the whole folder.
  * - Processes that outlive a command which ended by itself are left alone, because they may be the application.
  */
 const supervisorScript = `cd "$1" && ln -s $$ pid || exit 0
@@ -49,7 +50,7 @@ reader=$!
 ) </dev/null >pipe 2>&1 &
 child=$!
 await() { n=$2; while kill -0 "$1" 2>/dev/null; do [ $((n -= 1)) -ge 0 ] || return 1; sleep 1; done; }
-finish() { rm -f recipe; echo "$1" >result; }
+finish() { rm -f command recipe; echo "$1" >result; }
 stop() {
   kill -TERM -$child; await -$child 10; kill -KILL -$child
   await $reader 2; finish "$1"

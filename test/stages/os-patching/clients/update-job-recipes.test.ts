@@ -35,10 +35,11 @@ describe('the job of a recipe', { skip, concurrency: true }, () => {
     ['fails', 'exit 9', 600, { kind: 'exited', exitCode: 9, output: [] }],
     ['exceeds its time limit', 'sleep 600', 2, { kind: 'timed-out', output: [] }],
   ] as const)
-    test(`delivers the script, passes its argument as text, and removes the script if it ${title}`, async () => {
+    test(`delivers the script, passes its argument as text, and removes both if it ${title}`, async () => {
       const { end, delivered, left } = await runRecipe(ending, timeoutS);
       assert.deepEqual(end, expected);
       assert.equal(delivered.trimEnd(), shipped.trimEnd());
       assert.equal(left.includes('recipe'), false);
+      assert.equal(left.includes('command'), false);
     });
 });
