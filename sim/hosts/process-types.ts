@@ -30,6 +30,8 @@ export type SimUnitState =
 export interface SimUnit {
   readonly name: string;
   readonly argv: Argv;
+  /** The value of `--description`. Without one, systemd describes the unit by its command line. */
+  readonly description?: string | undefined;
   readonly environment?: Readonly<Record<string, string>>;
   readonly remainAfterExit: boolean;
   readonly collect: boolean;

@@ -49,9 +49,13 @@ export function stopSimUnit(node: SimNode, unit: SimUnit): void {
   process?.end('signal');
 }
 
+export function describeSimUnit(node: SimNode, { description, argv }: SimUnit): string {
+  return description ?? `${node.pve === 8 ? '' : '[systemd-run] '}/usr/bin/${argv.join(' ')}`;
+}
+
 function executeUnit(world: UnitWorld, node: SimNode, unit: SimUnit): void {
   unit.state = { active: 'active', sub: 'running' };
-  unit.journal.push(`Started ${unit.name} - ${node.pve === 8 ? '' : '[systemd-run] '}/usr/bin/${unit.argv.join(' ')}.`);
+  unit.journal.push(`Started ${unit.name} - ${describeSimUnit(node, unit)}.`);
   const ended = world.execute(node, unit.argv, '', (process) => {
     unit.process = process;
     process.onOutput = (text) => appendToJournal(unit.journal, text);

@@ -5,7 +5,7 @@ import type { SimProcess } from '../../hosts/process.ts';
 import { interruptClientWork } from '../../services/client-work.ts';
 import { simulateExporterSystemctl } from '../services/exporters.ts';
 import { isCephDaemonUnit, simulateCephSystemctl } from '../storage/ceph-units.ts';
-import { stopSimUnit } from '../../hosts/transient-units.ts';
+import { describeSimUnit, stopSimUnit } from '../../hosts/transient-units.ts';
 import type { SimUnit } from '../../hosts/process-types.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
 
@@ -111,8 +111,7 @@ function listUnits(process: SimProcess, args: readonly string[], patterns: reado
   const { node } = process;
   const rows: string[][] = [];
   for (const unit of node.units.values()) {
-    const command = `/usr/bin/${unit.argv.join(' ')}`;
-    const description = node.pve === 8 ? command : `[systemd-run] ${command}`;
+    const description = describeSimUnit(node, unit);
     // While its timer is waiting, the service is loaded but inactive.
     if (unit.state.sub === 'waiting') {
       rows.push([unit.name.replace(/\.service$/, '.timer'), 'loaded', 'active', 'waiting', description]);

@@ -25,6 +25,7 @@ export function simulateSystemdRun(process: SimProcess): number | Promise<number
   const unit: SimUnit = {
     name,
     argv: [program, ...rest] as Argv,
+    description: getOptionValue(options, '--description'),
     environment: parseEnvironment(options),
     remainAfterExit: options.includes('--remain-after-exit'),
     collect: options.includes('--collect'),
