@@ -1,4 +1,5 @@
 /** Builds apt-get command lines and interprets their output. */
+import { redactUrlQueries } from '../../model/text/redact.ts';
 import { isValidPackageName } from '../../model/text/untrusted-text.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
@@ -244,5 +245,5 @@ function emptyIfUnexpanded(field: string): string {
 }
 
 function stripCredentials(uri: string): string {
-  return uri.replace(/\/\/[^/\s]*@/, '//');
+  return redactUrlQueries(uri.replace(/\/\/[^/\s]*@/, '//'));
 }

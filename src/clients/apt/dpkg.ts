@@ -1,6 +1,7 @@
 /** Queries dpkg for installed and partly installed packages. */
 import { assertNotCliOption, readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
+import { redactUrlQueries } from '../../model/text/redact.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
@@ -13,7 +14,7 @@ export const dpkgAuditQuery: Query<string> = rawQuery(
     const text = result.stdout.trim();
     // Some dpkg versions exit with 1 if they have something to report.
     if (result.exitCode > 1 || (result.exitCode === 1 && text === '')) throw fail();
-    return text;
+    return redactUrlQueries(text);
   },
 );
 

@@ -22,8 +22,12 @@ const unambiguousPatterns: readonly RegExp[] = [
 const secretField = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|api[-_]?key|auth(?:orization)?|credentials?|private[-_]?key)["'\\]*\s*[:=]\s*`;
 const secretOption = String.raw`(?<![\w-])--(?:[\w-]{0,40}[-_])?(?:pass(?:word|wd|phrase)?|secret|token|api[-_]?key) +`;
 
+/** Matches the query of a URL without the punctuation that follows it. The public form of a check, `?… sha256:`, has no query. */
+const urlQueryPattern = /(?<=\?)(?<=:\/\/[^\s?"'<>]{1,2000}\?)(?!\u2026|\[secret\])[^\s"'\\<>]*[^\s"'\\<>.,;:)]/g;
+
 /** These patterns could also match proxroll's own messages, so they are applied only to external text. */
 const aggressivePatterns: readonly RegExp[] = [
+  urlQueryPattern,
   // This matches the credentials in //user:password@server/share, as used for CIFS mounts.
   /(?<=(?:^|[\s"'=(])\/\/)[^\s/?#"'\\<>]+(?=@)/gm,
   /(?=\S)(?<=\bBasic\s+)[^\s"'\\,;]+/g,
@@ -41,6 +45,11 @@ export const secretPatterns: readonly RegExp[] = [...unambiguousPatterns, ...agg
 /** Removes anything that looks like a secret from external text, such as the output of a command. */
 export function redactLikelySecrets(text: string): string {
   return redactPatterns(text, secretPatterns);
+}
+
+/** Removes only the queries of URLs, for text whose other parts must stay exact. */
+export function redactUrlQueries(text: string): string {
+  return text.replace(urlQueryPattern, secretPlaceholder);
 }
 
 const secretOptionPattern = /^--?(?:[\w-]*[-_])?(?:pass(?:word|wd|phrase)?|secret|token|api[-_]?key)$/i;

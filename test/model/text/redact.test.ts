@@ -5,6 +5,8 @@ import { createRedactor, redactLikelySecrets } from '../../../src/model/text/red
 const cases: readonly [text: string, left: string][] = [
   ['GET https://me:hunter2@repo.example/x', 'GET https://[secret]@repo.example/x'],
   ['https://me:p@ss@repo.example', 'https://[secret]@repo.example'],
+  ['GET https://repo.example/x?k=hunter2&b=1: 403', 'GET https://repo.example/x?[secret]: 403'],
+  ['see (http://[fd00::1]:81?hunter2).', 'see (http://[fd00::1]:81?[secret]).'],
   ['mount //me:hunter2@nas/share', 'mount //[secret]@nas/share'],
   ['Authorization: Bearer hunter2', 'Authorization: Bearer [secret]'],
   ['Authorization: Basic aHVudGVyMg==', 'Authorization: Basic [secret]'],
@@ -30,6 +32,7 @@ for (const [text, left] of cases)
 const harmless: readonly string[] = [
   'E: Failed to fetch https://deb.debian.org/debian/pool/x.deb  Could not connect (10.0.0.1:3142)',
   'ssh: connect to host root@pve2 port 22: Permission denied (publickey,password).',
+  'is https://repo.example/x down? The check http://:80/x?… sha256:5d41402a fails',
   'docker login --password-stdin registry.example',
   'mysql --password --host db',
   'docker run -u 1000:1000 app',

@@ -3,6 +3,7 @@
  * as `affinity` does, so it is reported and never dropped.
  */
 import type { HaRule } from '../../../model/cluster/cluster-state.ts';
+import { redactUrlQueries } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { splitAndSortList } from '../../core/lenient-json.ts';
 import { parsePveBoolean } from '../pve-boolean.ts';
@@ -91,7 +92,7 @@ function listUnknownEntries({ keys }: Section, knownKeys: KnownKeys): Section['k
 
 function describeUnknownEntry(section: Section, knownKeys: KnownKeys): string | undefined {
   const [entry] = listUnknownEntries(section, knownKeys);
-  return entry === undefined ? undefined : `the unknown option "${toSingleLine(entry.join(' '), maxQuotedLength)}"`;
+  return entry === undefined ? undefined : `the unknown option "${toSingleLine(redactUrlQueries(entry.join(' ')), maxQuotedLength)}"`;
 }
 
 /** In a list such as `pve1:2,pve2`, the number after the colon is the node's priority. */

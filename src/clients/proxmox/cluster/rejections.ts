@@ -13,6 +13,7 @@ import {
   type RejectionList,
 } from '../../../model/packages/rejection.ts';
 import { knownValue, unknownValue } from '../../../model/query-result.ts';
+import { redactUrlQueries } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { Shell } from '../../../ports/shell.ts';
 import { CommandFailedError, commandTimeoutsMs, mutatingCommand, readOnlyCommand, type HostShell } from '../../core/command.ts';
@@ -26,7 +27,7 @@ export class RejectionListError extends Error {
 /** pmxcfs on Proxmox VE 8.0 refuses larger files. */
 const maxFileBytes = 512 * 1024;
 
-const displayedTextSchema = z.string().transform((text) => toSingleLine(text, maxRejectionReasonLength));
+const displayedTextSchema = z.string().transform((text) => toSingleLine(redactUrlQueries(text), maxRejectionReasonLength));
 
 /** Unknown keys are errors, because a misspelt or newer key might change what an entry means. */
 const fileSchema = z.strictObject({

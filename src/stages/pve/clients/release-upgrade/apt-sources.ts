@@ -1,6 +1,7 @@
 /** Reads and parses apt's source files in both formats: one entry per line (`.list`) and deb822 (`.sources`). Source: `man sources.list`. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, listProgramStderrLines, rawQuery, type Query } from '../../../../clients/core/query.ts';
+import { redactUrlQueries } from '../../../../model/text/redact.ts';
 
 export interface AptSourceFile {
   readonly path: string;
@@ -131,12 +132,12 @@ function splitWords(text: string): readonly string[] {
   return text.split(/\s+/).filter((word) => word !== '');
 }
 
-/** Returns the URI as apt prints it in its messages: without credentials and without a trailing slash. */
+/** Returns the URI as apt prints it in its messages: without credentials and without a trailing slash. Its query is masked. */
 export function normalizeAptUri(uri: string): string {
   const authorityStart = uri.indexOf('//') + 2;
   // The last `@` is used, because a password may itself contain `@` or `/`.
   const credentialsEnd = uri.lastIndexOf('@');
   const hasCredentials = authorityStart > 1 && credentialsEnd > authorityStart && /^[^/]*[:@]/.test(uri.slice(authorityStart));
   const bare = hasCredentials ? uri.slice(0, authorityStart) + uri.slice(credentialsEnd + 1) : uri;
-  return bare.replace(':///', ':/').replace(/\/$/, '');
+  return redactUrlQueries(bare.replace(':///', ':/').replace(/\/$/, ''));
 }
