@@ -1,7 +1,7 @@
 /** A configuration that has a marker of its own in every string, and the means to prove that from the schema. */
-import { z } from 'zod';
 import { isYamlMapping } from '../../src/config/schema-keys.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { listSchemaStrings, toInputSchema } from '../schema-strings.ts';
 
 /** Each variant reads its secrets from another kind of source, and uses other ones of the keys that exclude each other. */
 export const configVariants = ['env', 'file', 'credential', 'command'] as const;
@@ -149,36 +149,7 @@ export function addBlockingSettings(config: Readonly<Record<string, unknown>>, m
   };
 }
 
-type JsonSchema = z.core.JSONSchema.JSONSchema;
-
-/**
- * Lists the places at which the schema accepts free text, as paths such as `hooks.*.tags` or `receivers.KEY`, each with the strings that
- * the configuration has there. A list counts as its items, and all sources of a secret count as one place.
- */
+/** Lists the places at which the configuration accepts free text, each with the strings that it has there. */
 export function listConfigStrings(config: unknown): ReadonlyMap<string, readonly string[]> {
-  const places = new Map<string, string[]>();
-  const visit = (schema: unknown, path: string, values: readonly unknown[]): void => {
-    if (!isYamlMapping(schema)) return;
-    const { type, properties = {}, propertyNames, additionalProperties, items, anyOf = [], oneOf = [], ...rest } = schema as JsonSchema;
-    const kind = properties['kind'] as JsonSchema | undefined;
-    const kinds = kind?.enum ?? (kind?.const === undefined ? undefined : [kind.const]);
-    const mappings = values.filter(isYamlMapping).filter((value) => kinds?.some((name) => name === value['kind']) ?? true);
-    const prefix = kinds === undefined ? path : `${path}(${kinds.join('|')})`;
-    const strings = values.filter((value) => typeof value === 'string');
-    if (type === 'string' && rest.enum === undefined && rest.const === undefined)
-      places.set(path, [...(places.get(path) ?? []), ...strings]);
-    const isSecretSource = 'credential' in properties;
-    for (const [key, child] of Object.entries(properties))
-      visit(
-        child,
-        `${prefix}.${isSecretSource ? 'SECRET' : key}`,
-        mappings.map((value) => value[key]),
-      );
-    visit(propertyNames, `${path}.KEY`, mappings.flatMap(Object.keys));
-    visit(additionalProperties, `${path}.*`, mappings.flatMap(Object.values));
-    visit(items, path, values.filter(Array.isArray).flat());
-    for (const member of [...anyOf, ...oneOf]) visit(member, path, values);
-  };
-  visit(z.toJSONSchema(configSchema, { io: 'input' }), '', [config]);
-  return new Map([...places].map(([path, strings]) => [path.slice(1), strings]));
+  return listSchemaStrings(toInputSchema(configSchema), [config]);
 }

@@ -119,6 +119,8 @@ export class SimulatedProgram {
   readonly #read: ResolvedSecrets;
   /** Holds the text of the configuration file, including what commands have appended. */
   #config: string;
+  /** Every call to another node asks for its SSH port, and parsing the configuration each time would be slow. */
+  #parsed: { readonly text: string; readonly loaded: ReturnType<typeof parseConfigText> } | undefined;
   #carried: SimAgent<ExitCode> | undefined;
 
   private constructor(setting: SimulatedProgramOptions, read: ResolvedSecrets) {
@@ -279,7 +281,8 @@ export class SimulatedProgram {
   }
 
   #getSshPort(node: string): number {
-    const loaded = parseConfigText(this.#config, configFile);
+    if (this.#parsed?.text !== this.#config) this.#parsed = { text: this.#config, loaded: parseConfigText(this.#config, configFile) };
+    const { loaded } = this.#parsed;
     return 'config' in loaded ? getNodeSettings(loaded.config, node).ssh_port : 22;
   }
 
