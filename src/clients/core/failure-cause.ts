@@ -1,4 +1,5 @@
 /** Extracts the reason for a failure from a program's log. */
+import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines, stripErrorPrefix } from './error-lines.ts';
 import { standingWarningPattern } from './standing-warnings.ts';
 import { findPackageFailureCauses, findLogLineWhereDpkgWasKilled } from '../apt/failure-causes.ts';
@@ -8,7 +9,7 @@ const maxCauses = 3;
 const maxCauseLength = 300;
 
 /**
- * Explains in one line why a program failed.
+ * Explains in one line why a program failed, without anything that looks like a secret.
  *
  * @param log The log of a systemd unit or Proxmox VE task, or the output of a command.
  */
@@ -18,9 +19,8 @@ export function findFailureCauseInLog(log: string): string {
     [findPackageFailureCauses, findTaskCauses, findParameterCauses, findErrorLines, findLogLineWhereDpkgWasKilled]
       .map((finder) => finder(lines))
       .find((found) => found.length > 0) ?? getLastInformativeLines(lines, maxCauses);
-  const uniqueCauses = [
-    ...new Set(causes.map((line) => truncateCause(stripErrorPrefix(withAnnouncedCause(line, lines)).replace(/\s+/g, ' ')))),
-  ].filter((line) => line !== '');
+  const redacted = causes.map((line) => redactLikelySecrets(stripErrorPrefix(withAnnouncedCause(line, lines))));
+  const uniqueCauses = [...new Set(redacted.map((line) => truncateCause(line.replace(/\s+/g, ' '))))].filter((line) => line !== '');
   if (uniqueCauses.length === 0) return findExitMessage(log) ?? 'no error message was logged';
   const more = uniqueCauses.length > maxCauses ? [`and ${uniqueCauses.length - maxCauses} more`] : [];
   return [...uniqueCauses.slice(0, maxCauses), ...more].join(' / ');
