@@ -84,7 +84,7 @@ function buildWorld(config: object, parts: readonly ScenarioPart[]): WorldSpec {
   const strings = listConfigStrings(config);
   const listArguments = (place: string) => listPrivateMarkers(strings.get(place) ?? assert.fail(place));
   // The padding moves a marker to where a long line is cut.
-  const echo = (place: string) => listArguments(place).flatMap((marker) => [`got ${marker}`, `${'.'.repeat(143)} ${marker}`]);
+  const echo = (place: string) => listArguments(place).flatMap((marker) => [`got ${marker}`, `${'.'.repeat(140)} ${marker}`]);
   const script = (place: string, exitCode: number) => `#!/bin/sh\necho got ${listArguments(place).join(' ')}\nexit ${exitCode}`;
   const world = parts.reduce<WorldSpec>((base, part) => applyWorldOverrides(base, z.strictObject(worldSchemaShape).parse(part)), {
     nodes: {},

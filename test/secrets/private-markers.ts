@@ -7,7 +7,8 @@ import { simulatedProxyManagerAccount } from '../../sim/services/proxy-manager.t
 import { isYamlMapping } from '../../src/config/schema-keys.ts';
 import { buildMarkedConfig, type ConfigVariant } from '../cli/marked-config.ts';
 
-export const privateMarkerPattern = /zqx\d/;
+/** The prefix is long, because the base64 text of a random certificate contains a short one by chance. */
+export const privateMarkerPattern = /zqxzqx\d/;
 
 /** Ways to put a value into shell code, none of which has a word such as "token" near it. */
 const shellForms: readonly ((value: string) => string)[] = [
@@ -41,14 +42,14 @@ export const choicesArbitrary: fc.Arbitrary<Choices> = fc.record({
 });
 
 export function listPrivateMarkers(value: unknown): readonly string[] {
-  return JSON.stringify(value).match(/zqx\d\w+/g) ?? [];
+  return JSON.stringify(value).match(/zqxzqx\d\w+/g) ?? [];
 }
 
 /** Replaces each `$URL`, `$ARG` and `$KEY` in a part of a scenario. Its markers are numbered from 1000, after the configuration's. */
 export function fillPrivateMarkers<Part>(part: Part, { suffix, forms }: Choices): Part {
   let count = 1000;
   const fill = (placeholder: string): string => {
-    const marker = `zqx${count++}n${suffix}`;
+    const marker = `zqxzqx${count++}n${suffix}`;
     return placeholder === '$ARG' ? marker : (urlForms[(forms[count % forms.length] ?? 0) % urlForms.length]?.(marker) ?? '');
   };
   return JSON.parse(
@@ -61,7 +62,7 @@ export function fillPrivateMarkers<Part>(part: Part, { suffix, forms }: Choices)
 /** Gives every command private arguments, and every URL a private query. Any other string keeps its public marker. */
 function addPrivateMarkers(config: object, { suffix, forms }: Choices): object {
   let count = 0;
-  const next = (): string => `zqx${count++}n${suffix}`;
+  const next = (): string => `zqxzqx${count++}n${suffix}`;
   const visit = (value: unknown, key: string): unknown => {
     if (Array.isArray(value))
       return key !== 'hold_paths' && value.length > 1 && String(value[0]).startsWith('/')
