@@ -109,6 +109,10 @@ test('resumes the run of a service that was killed or hung, but not of one that 
   for (const line of [/^WatchdogSec=\d+min$/, /^NotifyAccess=all$/]) assert.ok(unit.some((one) => line.test(one)));
 });
 
+test('the resume unit waits for a failing start of the service, which would otherwise absorb its own start', () => {
+  assert.ok(directives('proxroll-resume.service').includes('After=proxroll.service'));
+});
+
 test('starts the service once more for each request of a waiting schedule', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-queue-'));
   t.after(() => rmSync(folder, { recursive: true }));

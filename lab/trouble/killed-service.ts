@@ -49,13 +49,23 @@ async function verifyStopPauses(fixture: ClusterFixture): Promise<Verdict> {
 
 /** An impatient administrator kills a service that is slow to stop. A stop command that sleeps makes it slow. */
 async function verifyKillDuringStop(fixture: ClusterFixture): Promise<Verdict> {
-  const folder = '/run/systemd/system/proxroll.service.d';
-  await runOnOwnNode(fixture, `mkdir -p ${folder}; printf '[Service]\nExecStop=sleep 2\n' >${folder}/slow.conf; systemctl daemon-reload`);
+  await addServiceDropIn(fixture, 'ExecStop=sleep 2');
   await resumeRun(fixture);
   await runOnOwnNode(fixture, `pid=$(${readMainPidScript}); systemctl stop --no-block proxroll.service; kill -9 "$pid"`);
   const problems = await listSignsOfNoPause(fixture);
-  await runOnOwnNode(fixture, `rm -r ${folder}; systemctl daemon-reload`);
+  await removeServiceDropIn(fixture);
   return createVerdict('a kill during systemctl stop left the run paused', problems);
+}
+
+const dropInFolder = '/run/systemd/system/proxroll.service.d';
+
+async function addServiceDropIn(fixture: ClusterFixture, directive: string): Promise<void> {
+  const script = `mkdir -p ${dropInFolder}; printf '[Service]\n${directive}\n' >${dropInFolder}/slow.conf; systemctl daemon-reload`;
+  await runOnOwnNode(fixture, script);
+}
+
+async function removeServiceDropIn(fixture: ClusterFixture): Promise<void> {
+  await runOnOwnNode(fixture, `rm -r ${dropInFolder}; systemctl daemon-reload`);
 }
 
 async function resumeRun({ cluster, carrier }: ClusterFixture): Promise<void> {
@@ -73,8 +83,11 @@ async function listSignsOfNoPause(fixture: ClusterFixture): Promise<readonly str
 
 async function verifyLimit(fixture: ClusterFixture, { arrived }: NotificationReceivers): Promise<readonly Verdict[]> {
   await resumeRun(fixture);
+  // The first kill hits a running service. A slow start makes the others hit one that systemd is still starting.
+  await addServiceDropIn(fixture, 'ExecStartPost=sleep 5');
   for (let kills = 0; kills < 4; kills++) await killMainProcess(fixture);
   await waitForServiceEnd(fixture.cluster);
+  await removeServiceDropIn(fixture);
   await runAsOperator(fixture.cluster, 'proxroll status');
   const { phase, paused } = await readProxrollStatus(fixture.cluster);
   const notified = arrived.filter(({ title }) => title.includes('killed 4 times')).map(({ receiver }) => receiver);
