@@ -2,17 +2,15 @@
 import type { Command } from 'commander';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
-import { isBlockingFinding } from '../../model/run/finding.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import { addAcceptOption, addReasonOption } from '../options.ts';
-import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
+import { presentSingleNodePlan } from '../single-node-plan.ts';
 import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
@@ -56,28 +54,15 @@ async function drain(session: CliSession, node: string, { accept, reason, ifNeed
   if (ifNeeded && hasDrained(blockingRun, node) && !(await actions.isServiceActive()))
     return confirmStillDrained(session, actions, node, blockingRun.state, json === true);
   refuseIfRunIsUnfinished(session, node, blockingRun, json === true);
-  const { plan, findings } = await actions.plan({ nodes: [node] });
-  const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
-  if (json) session.printNotice(text);
-  else session.print(text);
-  if (findings.some(isBlockingFinding)) {
-    if (json) session.printJson(notStartedOutput, { outcome: 'blocked', findings });
-    session.exit = Exit.blocked;
-    return;
-  }
-  for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
-  if (dryRun) {
-    if (json) session.printJson(notStartedOutput, { outcome: 'dry-run', findings, plan });
-    session.printNotice('Dry run: nothing was changed.');
-    return;
-  }
+  const planned = await actions.plan({ nodes: [node] });
+  if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   // A caller may power the node off if this command succeeds, so declining must not count as success.
   const asks = yes !== true && session.environment.interactive;
   if (asks && !(await session.confirm(`Drain ${node}?`)))
     throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
   // Starting the service would resume a run that has paused while the prompt was open.
   refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
-  await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(plan) } : {}) });
+  await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(planned.plan) } : {}) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
   if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));

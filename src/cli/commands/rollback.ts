@@ -2,19 +2,16 @@
 import type { Command } from 'commander';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
-import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
-import { isBlockingFinding } from '../../model/run/finding.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 import { addAcceptOption, addReasonOption } from '../options.ts';
-import { formatPlanWithFindings } from '../plan-output.ts';
 import type { CliSession } from '../session.ts';
+import { presentSingleNodePlan } from '../single-node-plan.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { notStartedOutput } from '../json/status.ts';
@@ -67,21 +64,7 @@ async function rollBack(
     if (json) session.printJson(notStartedOutput, { outcome: 'blocked', findings: [planned] });
     throw new CommandRefusedError(planned.headline, planned.evidence, planned.advice, Exit.blocked);
   }
-  const { plan, findings } = planned;
-  const text = formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns(''));
-  if (json) session.printNotice(text);
-  else session.print(text);
-  if (findings.some(isBlockingFinding)) {
-    if (json) session.printJson(notStartedOutput, { outcome: 'blocked', findings });
-    session.exit = Exit.blocked;
-    return;
-  }
-  for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
-  if (dryRun) {
-    if (json) session.printJson(notStartedOutput, { outcome: 'dry-run', findings, plan });
-    session.printNotice('Dry run: nothing was changed.');
-    return;
-  }
+  if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   if (!yes && !(await session.confirm(`Roll back ${node}?`))) {
     session.printNotice('Nothing was started.');
     return;
@@ -94,7 +77,12 @@ async function rollBack(
       Exit.busy,
     );
   const rollback = { ...request, ...omitUndefined({ replaces }) };
-  await actions.startService({ nodes: [], rollback, ...omitUndefined({ reason }), ...(yes ? {} : { plan: computePlanDigest(plan) }) });
+  await actions.startService({
+    nodes: [],
+    rollback,
+    ...omitUndefined({ reason }),
+    ...(yes ? {} : { plan: computePlanDigest(planned.plan) }),
+  });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
 }
 
