@@ -109,7 +109,7 @@ function describePolicyProblem(
     case 'block': {
       const settings = [...working.slice(0, 1), ...suggestHoldingBackReboots(guests, context)];
       return toFinding(
-        `${isOne ? 'keeps' : 'keep'} ${node} from rebooting`,
+        `${isOne ? 'keeps' : 'keep'} ${node} from ${isNodeNeverRebooted(context.config, node) ? 'being drained' : 'rebooting'}`,
         `${their} policy is ${problem.evidence}${formatPolicySources(guests, context.config)}`,
         problem.mayServeCluster && settings.length > 0 ? settings : [{ how: `stop ${them}` }, ...settings],
       );

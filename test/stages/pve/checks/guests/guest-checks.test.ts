@@ -153,6 +153,11 @@ testCheck('guest-policy', [
     policy(where(guest(101, { tags: ['web', 'db'] })), 'migrate', { by_tag: { web: 'migrate', db: 'block' }, by_vmid: { 101: 'migrate' } }),
     'nothing',
   ],
+  [
+    'a guest only blocks the drain of a node that is never rebooted',
+    { ...where(guest(101)), config: config({ reboot: 'never', drain: 'always', guests: { default: 'block' } }) },
+    ['blocker', /keeps pve1 from being drained/],
+  ],
   ['a node that stays up gets a warning', policy(atRest(guest(101)), 'block'), ['warning', /keeps pve1 from rebooting/]],
   [
     'a lone node whose guests may not be stopped does not reboot',
