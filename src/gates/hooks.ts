@@ -70,9 +70,13 @@ export function hasHookConsented(last: HookExecution | undefined, turn: string, 
  * @param last - The latest execution of the hook's "before" or "after" command for the other machine.
  */
 export function doesFailedHookBlockDisruption(last: HookExecution, subject: HookSubject): boolean {
-  if (last.end === undefined || last.outcome === undefined || last.outcome === 'paused') return false;
   const isOtherDisruption = last.subject.turn !== subject.turn && getHookSubjectId(last.subject) !== getHookSubjectId(subject);
-  return isOtherDisruption && judgeHookResult(last.end.result) !== 'proceed';
+  return isOtherDisruption && hasAfterHookFailed(last);
+}
+
+/** A failure with the outcome `paused` does not count, because the command runs again with the final outcome. */
+export function hasAfterHookFailed({ end, outcome = 'paused' }: HookExecution): boolean {
+  return end !== undefined && outcome !== 'paused' && judgeHookResult(end.result) !== 'proceed';
 }
 
 export interface HookProgramProblem {

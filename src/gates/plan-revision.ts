@@ -16,7 +16,7 @@ import { findPlannedBackup, listLostProtections } from '../model/plan/protection
 import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
-import { describePlannedHook, type HookPhase, type PlannedHook } from '../model/run/hook.ts';
+import { describePlannedHook, type HookCall, type HookPhase, type PlannedHook } from '../model/run/hook.ts';
 import { hashHookCommand, identifyHookCommand } from '../model/run/hook-secrets.ts';
 
 /** The fields of a run that say how far it may depart from its plan. */
@@ -31,8 +31,8 @@ export interface PlanBinding {
 
 /** Something that a revised plan does and the admitted plan did not announce. */
 export interface PlanWidening {
-  /** Changed packages are governed by `on_repository_change`, and everything else by whether the run is bound to its plan. */
-  readonly kind: 'packages' | 'scope';
+  /** `packages` is governed by `on_repository_change`, and `scope` by whether the run is bound to its plan. `undo` pauses every run. */
+  readonly kind: 'packages' | 'scope' | 'undo';
   /** The node, machine or hook concerned. */
   readonly subject: string;
   readonly what: string;
@@ -47,6 +47,8 @@ export interface PlanRevisionRequest {
   readonly revised: Plan;
   /** The node whose repositories no longer offer a planned update. Its packages differ although it gets no further ones. */
   readonly withdrawnOn?: string | undefined;
+  /** The "after" commands that are due, and can no longer be run. */
+  readonly lostAfterCalls?: readonly Pick<HookCall, 'hook' | 'subject'>[] | undefined;
   readonly run: PlanBinding;
   readonly config: Pick<Config, 'timer' | 'on_repository_change'> & DrainSetting;
 }
@@ -57,11 +59,15 @@ export type PlanRevisionVerdict =
   | { readonly kind: 'pause'; readonly widenings: readonly PlanWidening[]; readonly id: string };
 
 export function admitPlanRevision(request: PlanRevisionRequest): PlanRevisionVerdict {
-  const { run, config } = request;
-  const widenings = [...listPlanWidenings(request), ...listDroppedDrains(request.admitted, request.revised, config)];
-  const refused = widenings.filter(({ kind }) =>
-    kind === 'packages' ? !mayInstallOtherPackages(run, config) : isRunBoundToPlan(run, config),
-  );
+  const { admitted, revised, lostAfterCalls = [], run, config } = request;
+  const widenings = [
+    ...listPlanWidenings(request),
+    ...listDroppedDrains(admitted, revised, config),
+    ...listDroppedHookCommands(admitted, revised),
+    ...lostAfterCalls.map(describeLostAfterCall),
+  ];
+  const isRefused = { packages: !mayInstallOtherPackages(run, config), scope: isRunBoundToPlan(run, config), undo: true };
+  const refused = widenings.filter(({ kind }) => isRefused[kind]);
   const id = `plan/${createHash('sha256').update(JSON.stringify(refused)).digest('hex').slice(0, 12)}`;
   return refused.length === 0 || listAcceptedIds(run).includes(id)
     ? { kind: 'admit', widenings }
@@ -136,6 +142,20 @@ export function listDroppedDrains(admitted: Plan, revised: Plan, { drain }: Drai
   return revised.nodePlans
     .filter(dropsDrain)
     .map(({ node }) => ({ kind: 'scope', subject: node, what: 'is no longer drained before the upgrade' }));
+}
+
+/** A hook may protect its machines, so dropping it or one of its commands needs a decision like adding one. */
+function listDroppedHookCommands({ hooks = [] }: Plan, revised: Plan): readonly PlanWidening[] {
+  return hooks.flatMap((old) => {
+    const hook = revised.hooks?.find(({ name }) => name === old.name);
+    const dropped = (['before', 'after'] as const).filter((phase) => old[phase] !== undefined && hook?.[phase] === undefined);
+    const changes = hook === undefined ? ['no longer runs'] : dropped.map((phase) => `no longer has its "${phase}" command`);
+    return changes.map((what): PlanWidening => ({ kind: 'scope', subject: `hook ${old.name}`, what }));
+  });
+}
+
+function describeLostAfterCall({ hook, subject }: Pick<HookCall, 'hook' | 'subject'>): PlanWidening {
+  return { kind: 'undo', subject: `hook ${hook}`, what: `its "after" command is due for ${subject.title}, but is no longer configured` };
 }
 
 function listTurns({ nodePlans, machines = [] }: Plan): readonly Turn[] {

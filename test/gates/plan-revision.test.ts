@@ -8,7 +8,7 @@ import {
   type PlanRevisionRequest,
 } from '../../src/gates/plan-revision.ts';
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
-import type { PlannedHook } from '../../src/model/run/hook.ts';
+import { wholeRunSubject, type PlannedHook } from '../../src/model/run/hook.ts';
 import {
   buildMachineStep,
   buildNodeStep,
@@ -64,9 +64,7 @@ for (const [title, admitted, revised] of [
   ['the same update command', machine({ steps: [buildMachineStep('guests:look'), command('a')] }), machine({ steps: [command('a')] })],
   ['a machine that is no longer patched', machine(), node()],
   ['a possible restart that has become certain', mayRestart, machine({ steps: [buildMachineStep('guests:restart')] })],
-  ['a removed hook', hooks({}), node()],
-  ['a hook that applies to fewer machines', hooks({ name: 'other' }, { subjects: ['pve1', 'pve2'] }), hooks({})],
-  ['a hook that has lost a command', hooks({}), buildTestPlan({ hooks: [{ name: 'pool', after: ['/bin/in'], subjects: ['pve2'] }] })],
+  ['a hook that applies to fewer machines', hooks({ subjects: ['pve1', 'pve2'] }), hooks({})],
 ] as const)
   test(`admits ${title} in a bound run`, () => assert.deepEqual(decide(admitted, revised), { kind: 'admit', widenings: [] }));
 
@@ -82,7 +80,20 @@ for (const [admitted, revised, subject, what] of [
   [machine(), machine({ steps: [command('a')] }), 'ct 201 (dns)', 'runs the update command update'],
   [machine({ steps: [command('a')] }), machine({ steps: [command('b')] }), 'ct 201 (dns)', 'runs the update command update'],
   [node(), hooks({}), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/in'],
-  [hooks({ name: 'other' }), hooks({}), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/in'],
+  [hooks({}), node(), 'hook pool', 'no longer runs'],
+  [
+    hooks({}),
+    buildTestPlan({ hooks: [{ name: 'pool', after: ['/bin/in'], subjects: ['pve2'] }] }),
+    'hook pool',
+    'no longer has its "before" command',
+  ],
+  [
+    hooks({}),
+    buildTestPlan({ hooks: [{ name: 'pool', before: ['/bin/out'], subjects: ['pve2'] }] }),
+    'hook pool',
+    'no longer has its "after" command',
+  ],
+  [hooks({ name: 'other' }), hooks({ name: 'other' }, {}), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/in'],
   [hooks({}), hooks({ subjects: ['pve1', 'pve2'] }), 'hook pool', 'runs around pve1; before: /bin/out; after: /bin/in'],
   [hooks({}), hooks({ before: ['/bin/new'] }), 'hook pool', 'runs around pve2; before: /bin/new; after: /bin/in'],
   [hooks({}), hooks({ after: ['/bin/new'] }), 'hook pool', 'runs around pve2; before: /bin/out; after: /bin/new'],
@@ -99,6 +110,15 @@ for (const [admitted, revised, subject, what] of [
         [['scope', subject, what]],
       );
   });
+
+test('pauses any run for an "after" command that is lost', () => {
+  const lostAfterCalls = [{ hook: 'pool', subject: wholeRunSubject }];
+  const { kind, widenings } = decide(node(), node(), { run: {}, lostAfterCalls });
+  assert.deepEqual(
+    [kind, widenings],
+    ['pause', [{ kind: 'undo', subject: 'hook pool', what: 'its "after" command is due for the run, but is no longer configured' }]],
+  );
+});
 
 test('leaves other packages to on_repository_change, whether the run is bound or not', () => {
   const widenings = [{ kind: 'packages', subject: 'pve2', what: 'added: nano=8.4-3; no longer pending: nano=8.4-2' }];

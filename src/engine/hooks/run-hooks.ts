@@ -24,13 +24,14 @@ import {
   type HookSubject,
 } from '../../model/run/hook.ts';
 import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
-import { PauseError, toPauseReason } from '../../model/run/pause.ts';
+import { PauseError } from '../../model/run/pause.ts';
 import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { executeHookCommand, findLastHookExecution, retryLocalCommand } from './execute-hook.ts';
+import { createLostHookPause, findAfterHookSettings, giveUpAfterHook, isAfterCallLost } from './lost-hooks.ts';
 import { waitUntil, type PollResult } from '../steps/wait.ts';
 
 const minRetryDelayMs = 15_000;
@@ -153,28 +154,22 @@ export async function warnAboutFailedHooks(failures: readonly PauseError[], cont
 
 async function runAfterHook(journaled: HookCall, mayRetry: boolean, context: RunContext): Promise<void> {
   const { hook, subject } = journaled;
-  const { hooks } = context.runtime.config;
+  if (isAfterCallLost(journaled, context)) throw createLostHookPause(journaled);
   // The current settings take precedence, because the administrator may have corrected the command while the run was paused.
-  const settings = Object.hasOwn(hooks, hook) && hooks[hook]?.after !== undefined ? hooks[hook] : undefined;
+  const settings = findAfterHookSettings(hook, context);
   const call = { ...journaled, ...(settings === undefined ? {} : buildCall(hook, 'after', subject, settings)) };
   const change = toTemporaryChange(call, context);
   if (!isJournaled(call, context)) await context.record({ type: 'change.made', change });
   try {
-    if (settings === undefined) assertCommandComplete(call);
+    // The program would get the placeholder instead of its arguments.
+    if (settings === undefined && isHookCommandMasked(call.command)) throw createLostHookPause(call);
     await assertProgramTrusted(call, context);
     await runUntilVerdict(call, mayRetry ? minutesToMs(settings?.retry_minutes ?? 0) : 0, context);
   } catch (error) {
     // If the hook has been removed from the configuration, its failure only causes a warning. This lets the administrator get past an
     // "after" command that will never succeed.
     if (settings !== undefined || !(error instanceof PauseError) || error.code !== 'hook.failed') throw error;
-    const { headline, evidence } = toPauseReason(error.draft, '');
-    await context.record({
-      type: 'warned',
-      subject: subject.title,
-      headline: `${headline} (${evidence})`,
-      advice: 'undo what the hook did by hand',
-    });
-    return context.record({ type: 'change.reverted', change, detail: 'given up, because the hook is no longer configured' });
+    return giveUpAfterHook(call, error, context);
   }
   await context.record({ type: 'change.reverted', change });
 }
@@ -188,7 +183,7 @@ function listDueAfterCalls(context: RunContext): HookCall[] {
   const journaled = temporaryChanges.flatMap((change) => (change.kind === 'hook' ? [change.call] : []));
   const ranAtPause = hooks
     .filter((execution) => execution.outcome === 'paused' && findLastHookExecution(execution, context) === execution)
-    .filter((execution) => Object.hasOwn(context.runtime.config.hooks, execution.hook) && findJournaled(execution, context) === undefined)
+    .filter((execution) => findAfterHookSettings(execution.hook, context) !== undefined && findJournaled(execution, context) === undefined)
     .map(({ hook, phase, subject, command, timeoutMs }) => ({ hook, phase, subject, command, timeoutMs }));
   return [...ranAtPause.reverse(), ...journaled];
 }
@@ -218,16 +213,6 @@ function findJournaled(call: HookCall, context: RunContext): HookCall | undefine
 
 function isJournaled(call: HookCall, context: RunContext): boolean {
   return findJournaled(call, context)?.subject.turn === call.subject.turn;
-}
-
-/** @throws PauseError if the journal's copy of a command lacks its arguments, because the program would get the placeholder instead. */
-function assertCommandComplete(call: HookCall): void {
-  if (!isHookCommandMasked(call.command)) return;
-  throw new PauseError('hook.failed', {
-    headline: `${formatHookTitle(call)} cannot be run`,
-    evidence: 'it is no longer configured, and its arguments were not stored',
-    advice: '',
-  });
 }
 
 /**

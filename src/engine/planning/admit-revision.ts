@@ -1,16 +1,17 @@
 /** Enforces `admitPlanRevision` wherever a run plans again, and journals the revised plan before anything acts on it. */
 import assert from 'node:assert/strict';
-import { admitPlanRevision, type PlanWidening } from '../../gates/plan-revision.ts';
+import { admitPlanRevision, type PlanRevisionRequest, type PlanWidening } from '../../gates/plan-revision.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
-import { addDisruptedGuests, addHooks } from '../../model/plan/revise-plan.ts';
+import { addDisruptedGuests, addHooks, removeHooks } from '../../model/plan/revise-plan.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject } from '../../model/run/hook.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatList } from '../../model/text/format.ts';
 import { listHooksOfSteps } from '../hooks/plan-hooks.ts';
+import { createLostHookPause, giveUpAfterHook, listLostAfterCalls } from '../hooks/lost-hooks.ts';
 import type { RunContext } from '../run-context.ts';
 import { listGuestsDisruptedBySteps } from './disrupted-guests.ts';
 
@@ -26,9 +27,16 @@ export function getAdmittedPlan(context: RunContext): Plan {
  * @param withdrawnOn - The node whose repositories no longer offer a planned update.
  * @throws PauseError if the run may not widen its plan in this way.
  */
-export async function admitRevisedPlan(revised: Plan, context: RunContext, withdrawnOn?: string): Promise<void> {
-  const admitted = getAdmittedPlan(context);
-  const verdict = admitPlanRevision({ admitted, revised, withdrawnOn, run: context.state(), config: context.runtime.config });
+export function admitRevisedPlan(revised: Plan, context: RunContext, withdrawnOn?: string): Promise<void> {
+  return enforceRevision({ revised, withdrawnOn }, context);
+}
+
+async function enforceRevision(
+  revision: Pick<PlanRevisionRequest, 'revised' | 'withdrawnOn' | 'lostAfterCalls'>,
+  context: RunContext,
+): Promise<void> {
+  const [admitted, { revised }] = [getAdmittedPlan(context), revision];
+  const verdict = admitPlanRevision({ ...revision, admitted, run: context.state(), config: context.runtime.config });
   if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
   if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return;
   for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
@@ -69,7 +77,13 @@ export async function admitConfiguredHooks(context: RunContext): Promise<void> {
   ]);
   const steps = turns.flatMap((turn): readonly Step[] => turn.steps);
   const hooks = listHooksOfSteps(steps, plan, context.getClusterState(), context.runtime, ({ title }) => named.has(title));
-  await admitRevisedPlan(addHooks(plan, hooks), context);
+  const remaining = removeHooks(
+    plan,
+    ({ name, subjects }) => !Object.hasOwn(context.runtime.config.hooks, name) && subjects.some((title) => named.has(title)),
+  );
+  const lostAfterCalls = listLostAfterCalls(context);
+  await enforceRevision({ revised: addHooks(remaining, hooks), lostAfterCalls }, context);
+  for (const call of lostAfterCalls) await giveUpAfterHook(call, createLostHookPause(call), context);
 }
 
 function isAboutPackages({ kind }: PlanWidening): boolean {
@@ -84,6 +98,13 @@ function createWideningPause(widenings: readonly PlanWidening[], id: string): Pa
   const all = widenings.map(formatWidening).join('; ');
   const accept = `to continue with these changes: proxroll resume --accept ${id}`;
   const acceptable = [{ id, subject: 'plan', headline: all }];
+  if (widenings.some(({ kind }) => kind === 'undo'))
+    return new PauseError('plan.moved', {
+      headline: 'the run can no longer undo what a hook has done',
+      evidence: all,
+      advice: `restore the hook in the configuration, then: proxroll resume; or undo it by hand, then: proxroll resume --accept ${id}`,
+      acceptable,
+    });
   if (!widenings.every(isAboutPackages))
     return new PauseError('plan.moved', {
       headline: 'the run would now do more than its plan announced',

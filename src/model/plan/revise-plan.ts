@@ -1,6 +1,6 @@
 /**
- * Merges what a run has planned again into its plan. Guests and hooks are only ever added, because the run may already have acted on them,
- * and its reports and web permissions must keep naming them.
+ * Merges what a run has planned again into its plan. Guests are only ever added, because the run may already have acted on them, and its
+ * reports and web permissions must keep naming them. A hook only goes when it has left the configuration.
  */
 import type { PlannedHook } from '../run/hook.ts';
 import { compareNamesNaturally } from '../text/compare-names.ts';
@@ -62,6 +62,10 @@ export function addHooks(plan: Plan, hooks: readonly PlannedHook[]): Plan {
     merged.set(hook.name, { ...hook, subjects: [...subjects].sort(compareNamesNaturally) });
   }
   return { ...plan, hooks: [...merged.values()] };
+}
+
+export function removeHooks(plan: Plan, isRemoved: (hook: PlannedHook) => boolean): Plan {
+  return plan.hooks?.some(isRemoved) === true ? { ...plan, hooks: plan.hooks.filter((hook) => !isRemoved(hook)) } : plan;
 }
 
 /**

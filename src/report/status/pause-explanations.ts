@@ -22,7 +22,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'plan.moved': {
     means:
-      'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down. It pauses too before it upgrades without a drain, snapshot or backup of that plan.',
+      'The run has planned again and would now get different packages, because a repository has changed. A run with a confirmed or approved plan also pauses before it does more than that plan announced: a further reboot, Ceph restart, hook or update command, or a guest that would now be restarted or shut down. It pauses too before it upgrades without a drain, snapshot, backup or hook of that plan. Any run pauses if a hook with arguments has been removed while its `after` command is due.',
     fix: 'The pause lists the differences and an id. To continue with exactly these, run `proxroll resume --accept ID`. Otherwise undo the change and resume, or run `proxroll cancel`. `on_repository_change: continue` accepts other packages in every run.',
     more: 'No id is offered if the cluster changed before the run had begun its work, or if the upgrade would now remove further packages or install another release. Cancel the run and start a new one.',
   },
@@ -75,7 +75,8 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
   },
   'upgrade.deadline': {
-    means: '`apt-get dist-upgrade` did not finish in time. It was not stopped, because dpkg must not be interrupted.',
+    means:
+      '`apt-get dist-upgrade` did not finish in time, or has used up its attempts. An upgrade that is still running was not stopped, because dpkg must not be interrupted.',
     fix: "Run `journalctl -f -u 'proxroll-upgrade-*'` on the node to see whether it is waiting for a lock or for input. Resume when it has finished.",
   },
   'upgrade.incomplete': {
