@@ -105,7 +105,9 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
     ),
     createVerdict('the old certificate is restored on the server that does not reload, and this is reported', [
       ...(after['deaf.home.arpa'] === before['deaf.home.arpa'] ? [] : ['it shows another one']),
-      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(output) ? [] : ['it was not reported']),
+      ...(/certificate deaf\b.* is not served to clients .*the previous certificate was restored/.test(output)
+        ? []
+        : ['it was not reported']),
       ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
     ]),
     createVerdict(

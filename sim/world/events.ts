@@ -288,7 +288,7 @@ export class WorldLog {
 }
 
 function formatNodeUp({ soft, quick }: { readonly soft?: boolean; readonly quick?: boolean }): string {
-  if (soft === true) return 'up, same kernel, all programs started anew';
+  if (soft === true) return 'up, same kernel, all programs restarted';
   return quick === true ? 'up, new boot without its firmware' : 'up, new boot';
 }
 

@@ -161,7 +161,7 @@ function explainBug(error: unknown): ErrorExplanation {
     headline: 'this is a bug in proxroll',
     evidence: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
     advice:
-      'check the state of the run: proxroll status; then repeat the command with --debug and report the output to the maintainer (dpkg -s proxroll)',
+      "check the state of the run: proxroll status; then repeat the command with --debug and report its output to proxroll's maintainers",
     exit: Exit.bug,
     code: 'bug',
   };

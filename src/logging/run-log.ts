@@ -228,7 +228,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         ...summarizeCveResults(event.cves),
         ...formatGuestDowntimes(state),
       ].join('; ');
-      const text = `run ${getRunOutcome({ ...state, phase: 'finished' })}: ${results}${formatRemainingMachineWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
+      const text = `run ${getRunOutcome({ ...state, phase: 'finished' })}: ${results}${formatRemainingMachineWork(event.left.map(omitRepeatedName))}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
       // logged.
       const needsAttention =
@@ -284,6 +284,11 @@ function describeWave(
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${name}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
   return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back' && wave !== 'handover', formatKind)}`);
+}
+
+/** Remaining work is stored as `NAME: TEXT`, and the text may begin with that name too. */
+function omitRepeatedName(line: string): string {
+  return line.replace(/^([^:]+): (?=\1 )/, '');
 }
 
 function formatSelectedNodes({

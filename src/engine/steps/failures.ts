@@ -96,6 +96,6 @@ function describeError(machine: string, error: unknown, { onBug }: Pick<Runtime,
   return {
     headline: `proxroll hit an internal error while working on ${machine}`,
     evidence: error instanceof Error ? `${error.name}: ${evidence}` : evidence,
-    advice: 'report it to the maintainer (see dpkg -s proxroll) and include the output of the same command with --debug',
+    advice: 'report it to the maintainers of proxroll, and include the output of the same command with --debug',
   };
 }

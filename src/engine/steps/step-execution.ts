@@ -7,7 +7,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import type { RunContext } from '../run-context.ts';
-import type { PendingStepStatus, StepHandler } from './step-handler.ts';
+import type { PendingStepStatus, StepHandler, StepLimit } from './step-handler.ts';
 import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from './step-limits.ts';
 import { createUnresponsiveHostPause, getUnresponsiveHostName } from './unresponsive-hosts.ts';
 import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from './wait.ts';
@@ -121,8 +121,9 @@ export function describeStepFailure(
   { step, handler, context }: StepExecution,
   evidence: string,
   advice?: string,
+  limit?: StepLimit,
 ): ReturnType<StepHandler<Step>['onTimeout']> {
-  if (!isStepPreparing(step.id, context)) return handler.onTimeout(step, evidence, advice);
+  if (!isStepPreparing(step.id, context)) return handler.onTimeout(step, evidence, advice, limit);
   const headline = `the step "${formatStepTitle(step.id)}" did not begin, because its last checks could not be completed`;
   return { code: 'check.blocked', reason: { headline, evidence, advice: 'find and fix the cause, then: proxroll resume' } };
 }

@@ -47,14 +47,27 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
   /** The initial interval between probes, which defaults to one second. It grows during long waits. */
   readonly pollMs?: number;
   /**
-   * Returns the pause to report when the step times out.
+   * Returns the pause to report when the step times out or runs out of attempts.
    *
    * @param evidence - The last probe result or error.
    * @param advice - The advice from `probe`, if it gave any.
+   * @param limit - The limit that the step has reached, by default its deadline.
    */
-  onTimeout(step: S, evidence: string, advice?: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
+  onTimeout(
+    step: S,
+    evidence: string,
+    advice?: string,
+    limit?: StepLimit,
+  ): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
   /** Replaces `onTimeout` if the step's last attempt is known to be over, so that there is nothing to wait for. */
   onAttemptsExhausted?(step: S, evidence: string): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
+}
+
+export type StepLimit = 'deadline' | 'attempts';
+
+/** Returns the words with which a headline such as "the upgrade did not finish" ends. */
+export function formatInTime(limit: StepLimit = 'deadline'): string {
+  return limit === 'deadline' ? ' in time' : '';
 }
 
 /** Describes a step that has not reached its goal yet. */
@@ -97,12 +110,16 @@ export type StepProbeResult =
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function createPauseOnTimeoutHandler(
   code: PauseCode,
-  headline: (node: string) => string,
+  headline: (node: string, inTime: string) => string,
   advice: string | ((node: string, retryCommand: string) => string),
 ): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
-  return ({ node }, evidence) => ({
+  return ({ node }, evidence, _probeAdvice, limit) => ({
     code,
-    reason: { headline: headline(node), evidence, advice: typeof advice === 'string' ? advice : (retry) => advice(node, retry) },
+    reason: {
+      headline: headline(node, formatInTime(limit)),
+      evidence,
+      advice: typeof advice === 'string' ? advice : (retry) => advice(node, retry),
+    },
   });
 }
 

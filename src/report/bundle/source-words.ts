@@ -87,32 +87,32 @@ commandfailederror commands commandtimeoutsms.file common compare compared compa
 completes completion completions component components compose compress concat conf config config-files config-names config.yaml
 config_version configs configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming
 conflict conflicting conflicts connect connect-timeout connected connecting connection connections consider considers console
-consoles const cont contact contain container containers contains content content-dirs content-disposition content-type continue
-continues contradicts control controller convenient copied copies copy copy_extensions copying cores corosync corosync-cfgtool
-corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly
-could count counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by
-createunparsableoutputerror credentials crit critical crm-command crs crypto csv ct ctime curl current currently custom cut cve
-cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err daemon_old_version daemons damage damaged
-dashboard_debug data data-raw database datacenter datacenter.cfg datastore datastores date day days db dbus dbus-broker dc dd
-deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest deadlines.rejoin
-deadlines.run deadlines.update deb deb-src debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug
-decide decide-again decides decision decisions declared declined default defaults defined degraded degraded-pool del delay delayed
-delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants dependencies
-dependency depends deploy described describes description despite destructive detached detail details detected determine
-determined device device-stats devices devmgr df did die diff differ differences different differing differs digest
-digitalsignature dim dir direct directory directory.cfg dirid disable disabled disables disabling disagree disarm disarmed discard
-disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks disrupt disrupts dist
-dist-upgrade dkms dl dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing done doors down
-downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec
-dpkg-query drain drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup drive driver drivers
-drop-backup drop-in drop-snapshot dropinpaths dropped dry dry-run dsa due duke dumb dump duplicate durations during dynamic e
-eacces each earlier earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit
-edited efbig effect efi either eject ejects elapsed elif else elsewhere emerg emergency emptied empty en-gb enable enabled
-enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge enoent enough enrolled enter entering enterprise
-entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq equals err err-data err-truncated error error-on errors
-esac essential established estimate estimated esxi etc ether etimes evacuate evacuated evacuating eval even event events ever
-every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir excluded excludes exe exec
-execcondition execmainstatus execstart executable execute executed executes executing exist exists exit exited expand expands
+consoles const consumers-stopped cont contact contain container containers contains content content-dirs content-disposition
+content-type continue continues contradicts control controller convenient copied copies copy copy_extensions copying cores
+corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf
+corosynclinks correct correctly could count counters counting counts cover covers cp cpu cpus cputype crash crashed crashes
+crashing create created created-by createunparsableoutputerror credentials crit critical crm-command crs crypto csv ct ctime curl
+current currently custom cut cve cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err
+daemon_old_version daemons damage damaged dashboard_debug data data-raw database datacenter datacenter.cfg datastore datastores
+date day days db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain
+deadlines.guest deadlines.rejoin deadlines.run deadlines.update deb deb-src debconf-set-selections debian debian-archive-keyring
+debian-based debian_frontend debug decide decide-again decides decision decisions declared declined default defaults defined
+degraded degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend
+dependant dependants dependencies dependency depends deploy described describes description despite destructive detached detail
+details detected determine determined device device-stats devices devmgr df did die diff differ differences different differing
+differs digest digitalsignature dim dir direct directory directory.cfg dirid disable disabled disables disabling disagree disarm
+disarmed discard disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks
+disrupt disrupts dist dist-upgrade dkms dl dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does
+doing done doors down downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
+dpkg-deb dpkg-dist dpkg-exec dpkg-query drain drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup
+drive driver drivers drop-backup drop-in drop-snapshot dropinpaths dropped dry dry-run dsa due duke dumb dump duplicate durations
+during dynamic e eacces each earlier earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo
+ed25519 edit edited efbig effect efi either eject ejects elapsed elif else elsewhere emerg emergency emptied empty en-gb enable
+enabled enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge enoent enough enrolled enter entering
+enterprise entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq equals err err-data err-truncated error
+error-on errors esac essential established estimate estimated esxi etc ether etimes evacuate evacuated evacuating eval even event
+events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir excluded excludes exe
+exec execcondition execmainstatus execstart executable execute executed executes executing exist exists exit exited expand expands
 expect expected expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters ext4
 extendedkeyusage extension extensions external extfile extra extra-time f f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts
 fail failback failed failed-kernel failed-units failedunits failing fails failsafe failure failures fall fallback falls false
@@ -166,10 +166,10 @@ loan.taken loans local local-lvm local_network localhost localnet locate lock lo
 lockwait log logfiles logged logger logging login logins logs lone long longer longest look looks loop loopback lose loses
 loses-quorum lost lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lt lu lvextend lvm lvmthin lvs lxc
 lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine
-machine-version machines machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer maintenance
-maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
-manage managed management manager manager_status managers manages manual manually manualnode many many_objects_per_pg map
-mapped-resource-info mapped-resources mapping mappings mark mark-auto mark-decided marked marks masked master match matchall
+machine-version machines machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers
+maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep
+making man manage managed management manager manager_status managers manages manual manually manualnode many many_objects_per_pg
+map mapped-resource-info mapped-resources mapping mappings mark mark-auto mark-decided marked marks masked master match matchall
 matched matches matching matters max max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may
 may-restart mayhaveendedearlier mb md5 mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant
 meanwhile media meet memavailable member members membership memory memory_reserve_percent memorybytes memtotal menu merge mess

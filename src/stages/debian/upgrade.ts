@@ -27,7 +27,7 @@ import {
 import { PauseError } from '../../model/run/pause.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/run-context.ts';
-import type { StepHandler } from '../../engine/steps/step-handler.ts';
+import { formatInTime, type StepHandler } from '../../engine/steps/step-handler.ts';
 import { confirmStepNotHalted } from '../../engine/safety/step-permission.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { maxStepCacheAgeMs, SingleUseStepCache } from '../../engine/steps/step-cache.ts';
@@ -200,9 +200,9 @@ export const createAptUpgradeHandler = (
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, evidence, advice = `make ${node} reachable again, using its console if necessary, then`) => ({
+  onTimeout: ({ node }, evidence, advice = `make ${node} reachable again, using its console if necessary, then`, limit) => ({
     code: 'upgrade.deadline',
-    reason: { headline: `the upgrade of ${node} did not finish in time`, evidence, advice: (retry) => `${advice}: ${retry}` },
+    reason: { headline: `the upgrade of ${node} did not finish${formatInTime(limit)}`, evidence, advice: (retry) => `${advice}: ${retry}` },
   }),
 });
 

@@ -62,7 +62,7 @@ export const configureExporterHandler: MachineStepHandler = {
   },
   onTimeout: createPauseOnTimeoutHandler(
     'rejoin.deadline',
-    (node) => `${node} could not be configured in time`,
+    (node, inTime) => `${node} could not be configured${inTime}`,
     'check the service on that machine, then: proxroll run --stage exporters',
   ),
 };

@@ -111,7 +111,7 @@ export const installExporterHandler: MachineStepHandler = {
   },
   onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
-    (node) => `the installation of ${node} did not finish in time`,
+    (node, inTime) => `the installation of ${node} did not finish${inTime}`,
     'check what apt is doing on that machine, then: proxroll run --stage exporters',
   ),
 };

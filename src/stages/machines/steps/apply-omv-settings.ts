@@ -86,7 +86,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
     },
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
-      (node) => `the settings of ${node} were not applied in time`,
+      (node, inTime) => `the settings of ${node} were not applied${inTime}`,
       (_node, retry) => `check the machine for a stuck omv-salt job; then: ${retry}`,
     ),
   },

@@ -78,7 +78,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       ),
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
-      (node) => `guests that need ${node} for their storage did not shut down in time`,
+      (node, inTime) => `guests that need ${node} for their storage did not shut down${inTime}`,
       (_node, retry) => `shut those guests down manually; then: ${retry}`,
     ),
   },

@@ -35,7 +35,7 @@ export const deleteEarlierBackupsHandler = defineMachineStep(
       ),
     onTimeout: createPauseOnTimeoutHandler(
       'clean-up.failed',
-      (node) => `the earlier backup of ${node} was not deleted in time`,
+      (node, inTime) => `the earlier backup of ${node} was not deleted${inTime}`,
       "check the guest's task log in Proxmox VE",
     ),
   },

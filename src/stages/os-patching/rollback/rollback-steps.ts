@@ -147,7 +147,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
     },
     onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
-      (node) => `the rollback of ${node} did not finish in time`,
+      (node, inTime) => `the rollback of ${node} did not finish${inTime}`,
       "check the guest's task log in Proxmox VE",
     ),
   },
@@ -169,6 +169,6 @@ export const startAfterRollbackHandler = defineMachineStep(
             advice: "check the guest's task log in Proxmox VE",
           }),
       ),
-    onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),
+    onTimeout: createPauseOnTimeoutHandler('rejoin.deadline', (node, inTime) => `${node} did not start${inTime}`, 'check its console'),
   },
 );

@@ -68,7 +68,7 @@ export const takeSnapshotHandler = defineGuestJobStep(
     },
     onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',
-      (node) => `the snapshot of ${node} did not finish in time`,
+      (node, inTime) => `the snapshot of ${node} did not finish${inTime}`,
       "check the guest's task log in Proxmox VE",
     ),
   },
@@ -144,7 +144,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
     },
     onTimeout: createPauseOnTimeoutHandler(
       'clean-up.failed',
-      (node) => `the snapshot of ${node} was not deleted in time`,
+      (node, inTime) => `the snapshot of ${node} was not deleted${inTime}`,
       "check the guest's task log in Proxmox VE",
     ),
   },

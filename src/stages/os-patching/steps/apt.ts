@@ -87,7 +87,7 @@ export const upgradeMachineHandler = defineMachineStep(propertiesByStepKind.upgr
       throw new PauseError('check.blocked', error.draft);
     }
   },
-  onTimeout: (step, evidence, advice) => aptUpgradeHandler.onTimeout(withPackageSet(step), evidence, advice),
+  onTimeout: (step, ...failure) => aptUpgradeHandler.onTimeout(withPackageSet(step), ...failure),
 });
 
 export const cleanUpMachineHandler = defineMachineStep(

@@ -52,7 +52,7 @@ async function assertGuestNotReplaced({ node: title, guest, guestUid }: MachineS
     throw createMachineGonePause(title, `a guest with another uid now has the VMID ${guest.vmid}`, replacedGuestAdvice);
 }
 
-const replacedGuestAdvice = 'check whether the new guest is meant to be patched; the next run plans it anew';
+const replacedGuestAdvice = 'check whether the new guest is meant to be patched; the next run plans it again';
 
 /** The configuration may have been edited since the guest was planned. */
 function assertSettingsDecided(step: MachineStep, context: RunContext): void {

@@ -115,8 +115,13 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
       },
       onTimeout: createPauseOnTimeoutHandler(
         'upgrade.deadline',
-        (node) => `the upgrade of ${node} did not finish in time`,
+        (node, inTime) => `the upgrade of ${node} did not finish${inTime}`,
         (_node, retry) => `the upgrade is still running; wait for it to finish, then: ${retry}`,
+      ),
+      onAttemptsExhausted: createPauseOnTimeoutHandler(
+        'upgrade.deadline',
+        (node) => `the upgrade of ${node} did not finish`,
+        (_node, retry) => `fix the cause, then: ${retry}`,
       ),
     },
   );

@@ -63,7 +63,7 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
   },
   onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
-    (node) => `${guestAgentPackage} was not installed in ${node} in time`,
+    (node, inTime) => `${guestAgentPackage} was not installed in ${node}${inTime}`,
     'check what apt is doing in the VM',
   ),
 });
@@ -96,7 +96,7 @@ export const enableGuestAgentHandler = defineMachineStep(
     },
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
-      (node) => `the VM configuration of ${node} could not be read in time`,
+      (node, inTime) => `the VM configuration of ${node} could not be read${inTime}`,
       'check the node that runs this VM',
     ),
   },

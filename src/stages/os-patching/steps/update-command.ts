@@ -84,7 +84,7 @@ export const runUpdateCommandHandler = defineMachineStep(
     pollMs: 2000,
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
-      (node) => `the update command of ${node} did not report success or failure in time`,
+      (node, inTime) => `the update command of ${node} did not report success or failure${inTime}`,
       (_node, retry) => `check ${updateJobsFolder} on the machine, then: ${retry}`,
     ),
   },
