@@ -43,7 +43,7 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
       subject: node,
       headline: `${node} uses the enterprise repository without a subscription`,
       evidence: `${formatList([...new Set(enterprise.map((row) => `${row.uri} ${row.suite}`))])}; no key is installed`,
-      advice: `install the subscription key on ${node}, or switch to the no-subscription repository`,
+      advice: 'install the subscription key, or switch to the no-subscription repository',
     };
   });
 

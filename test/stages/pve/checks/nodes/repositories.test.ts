@@ -1,8 +1,9 @@
 import type { HostFacts, RepositoryFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../../../builders.ts';
-import { type CheckInput } from '../check-table.ts';
+import { runCheck, type CheckInput } from '../check-table.ts';
 import { testFindings } from '../finding-table.ts';
+import { groupSimilarFindings } from '../../../../../src/report/plan/findings.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isProxmoxVeRepository, isThirdPartyRepository } from '../../../../../src/stages/pve/checks/nodes/repositories.ts';
@@ -130,4 +131,13 @@ test('an official address, or an origin that begins with Debian, is no third par
     { ...vendor, origin: 'Tools for Debian' },
   ];
   assert.deepEqual(rows.map(isThirdPartyRepository), [false, false, true]);
+});
+
+test('new nodes without a subscription are shown as one finding', () => {
+  const enterprise = { uri: 'https://enterprise.proxmox.com/debian/pve', suite: 'trixie', component: 'pve-enterprise' };
+  const facts = { ...having(enterprise), subscribed: knownValue(false) };
+  assert.deepEqual(
+    groupSimilarFindings(runCheck('subscription', nodes(facts, facts, facts))).map((group) => group.map(({ subject }) => subject)),
+    [['pve1', 'pve2', 'pve3']],
+  );
 });
