@@ -61,7 +61,8 @@ export function formatGuestDowntimes(state: RunState): readonly string[] {
     ...(times.length > maxListedGuests ? [`${pluralize(times.length, 'guest')}, the longest ${measured[0] ?? ''}`] : measured),
     ...(restarted.length === 0 ? [] : [`${subject} while the HA manager restarted ${restarted.length === 1 ? 'it' : 'them'}`]),
   ];
-  return texts.length === 0 ? [] : [`downtime: ${texts.join(', ')}`];
+  // The count covers only the measured guests, so the others must not read as a part of it.
+  return texts.length === 0 ? [] : [`downtime: ${texts.join(times.length > maxListedGuests ? ', and also ' : ', ')}`];
 }
 
 /** Lists the titles of the containers that the HA manager moved. It stops and starts them for that, and proxroll does not see for how long. */
