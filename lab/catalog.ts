@@ -113,8 +113,9 @@ export const proofCatalog = {
   },
   'package-upgrade': {
     usage: 'DEB [--previous DEB]',
-    summary: 'replaces the previous release while it has a paused run, an approved plan and the web page on',
+    summary: 'replaces the previous release while it has a paused run, an approved plan, a rejection, and the timer and the web page on',
     variants: [['trixie']],
+    cost: { minutes: 5 },
   },
   'drained-upgrade': {
     usage: 'DEB [--previous DEB]',

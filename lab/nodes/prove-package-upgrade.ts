@@ -1,6 +1,6 @@
 /**
- * The `package-upgrade` proof replaces the previous release with this package while it has a paused run, an approval for the timer and the
- * web page in use.
+ * The `package-upgrade` proof replaces the previous release with this package while it has a paused run, an approval for the timer, a
+ * rejected version, a scheduled start and the web page in use.
  *
  * An approval covers one plan, so it has to be for the work that the paused run leaves. The operator patches pve3 by hand and approves pve1
  * for the timer. pve2 is excluded, which keeps the proof short.
@@ -8,6 +8,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { findUnexpectedRun, observeRun } from '../bad-updates/observe-run.ts';
 import type { LabRequest } from '../cli/request.ts';
 import { LabCluster } from '../cluster/lab-cluster.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
@@ -17,7 +18,8 @@ import { installPackage, installProxroll, publishUpgrade } from '../operator/ins
 import { readProxrollStatus } from '../operator/resume.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
 import { captureAsOperator, getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
-import { startServiceFromTimer } from '../operator/timer.ts';
+import { startServiceFromActiveTimer } from '../operator/timer.ts';
+import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
 import { chooseNewerPackage, type NewerPackage } from '../packages/proxroll-repository.ts';
 import { installFakePvedaemon } from '../page/fake-pvedaemon.ts';
 import { createPageVisitor } from '../page/visitor.ts';
@@ -28,22 +30,31 @@ import { matchStepStarted, readLatestJournalEntries, waitForJournalEvent } from 
 import { formatVerdicts, printHeading, printSection } from '../verification/report.ts';
 import { createVerdict, findMissingText, type Verdict } from '../verification/verdict.ts';
 
+const rejectedUpdate = { name: 'lab-library', version: '2' };
+const rejectionReason = 'drops packets';
+const laterUpdate = { name: 'lab-tool', version: '2' };
+
 export async function provePackageUpgrade(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`an upgrade from the previous release while it is in use, ${suite}`);
   const previousDeb = previous ?? (await buildPreviousReleasePackage());
-  const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
+  const extraPackages = [rejectedUpdate, laterUpdate].map(({ name }) => ({ name, version: '1' }));
+  const proxmoxPackages = [...listProxmoxPackages(suite, 'v1'), ...extraPackages];
+  const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000, proxmoxPackages }, labRun);
   await cluster.start();
   const world = await attachSimulatedCluster(cluster, buildDefaultGuests(3));
   const beganMs = Date.now();
   await installProxroll(cluster, { deb: previousDeb });
+  await cluster.repository.add([rejectedUpdate]);
   await publishUpgrade(cluster);
-  const verdicts = [...(await usePreviousRelease(cluster))];
+  // The schedule is half a day away, so that the timer fires only when the proof makes it.
+  const nextStart = new Date(beganMs + 12 * 3_600_000).toISOString().slice(0, 16).replace('T', ' ');
+  const verdicts = [...(await usePreviousRelease(cluster, nextStart.slice(-5)))];
 
   const current = await chooseNewerPackage(cluster, deb, previousDeb);
-  verdicts.push(...(await verifyUpgradeKeepsState(cluster, current)));
+  verdicts.push(...(await verifyUpgradeKeepsState(cluster, current)), await verifyTimerScheduled(cluster, nextStart, 'the upgrade'));
   // The page is verified before the timer's run, because the reboot of pve1 would repeat the set-up of the page's socket.
   verdicts.push(...(await verifyPausedRunFinishes(cluster, current)), await verifyPageShowsInventory(cluster));
-  verdicts.push(await verifyTimerUsesApproval(cluster, current));
+  verdicts.push(await verifyTimerUsesApproval(cluster, current), await verifyTimerScheduled(cluster, nextStart, 'its run and the reboot'));
   const { phase } = await readProxrollStatus(cluster);
   const fixture = { cluster, world, beganMs, carrier: cluster.node('pve1') };
   const evidence = await gatherEvidence(cluster, world, beganMs);
@@ -56,6 +67,7 @@ export async function provePackageUpgrade(labRun: LabRun, { deb, suite, previous
       'after the reboot of its node, the page shows the result',
       findMissingText(await openPage(cluster, '/'), /Last run: 1 node patched/),
     ),
+    ...(await verifyRejectionHolds(cluster)),
   );
   const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u "proxroll*" --no-pager --output=short');
   printSection('journalctl -u "proxroll*"', log);
@@ -63,12 +75,14 @@ export async function provePackageUpgrade(labRun: LabRun, { deb, suite, previous
   return verdicts;
 }
 
-/** Turns on the timer and the page, pauses a run while pve3 is drained, and approves the plan for pve1. */
-async function usePreviousRelease(cluster: LabCluster): Promise<readonly Verdict[]> {
+/** Turns on the timer and the page, rejects a version, pauses a run while pve3 is drained, and approves the plan for pve1. */
+async function usePreviousRelease(cluster: LabCluster, dailyTime: string): Promise<readonly Verdict[]> {
   const ownNode = cluster.node('pve1');
-  await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), 'timer: approved-plans\nexcluded_nodes: [pve2]\n');
+  const config = `schedule: daily ${dailyTime}\ntime_zone: UTC\ntimer: approved-plans\nexcluded_nodes: [pve2]\n`;
+  await writeFile(join(ownNode.host.root, 'etc/proxroll/config.yaml'), config);
   await installFakePvedaemon(cluster, ownNode.host.root);
   await runAsOperatorOrThrow(cluster, 'systemctl enable --now proxroll.timer && proxroll page on');
+  await runAsOperatorOrThrow(cluster, `proxroll reject ${rejectedUpdate.name} ${rejectedUpdate.version} --reason '${rejectionReason}'`);
   // While pve3 is on hold, the plan is the one that will remain once pve3 has been patched.
   await runAsOperatorOrThrow(cluster, 'proxroll hold pve3');
   const { digest } = z.object({ digest: z.string() }).parse(JSON.parse(await cluster.ssh.run(ownNode.address, 'proxroll plan --json')));
@@ -121,6 +135,24 @@ async function verifyUpgradeKeepsState(cluster: LabCluster, { deb }: NewerPackag
   ];
 }
 
+/** @param nextStart The expected time in UTC, such as `2026-01-31 16:30`. */
+async function verifyTimerScheduled(cluster: LabCluster, nextStart: string, occasion: string): Promise<Verdict> {
+  const { stdout } = await captureAsOperator(
+    cluster,
+    'TZ=UTC systemctl show proxroll.timer -p UnitFileState -p ActiveState -p NextElapseUSecRealtime; TZ=UTC proxroll status',
+  );
+  const expected = [
+    /^UnitFileState=enabled$/m,
+    /^ActiveState=active$/m,
+    new RegExp(`^NextElapseUSecRealtime=\\w+ ${nextStart}:00 UTC$`, 'm'),
+    new RegExp(`Next scheduled run: \\w+ ${nextStart}`),
+  ];
+  return createVerdict(
+    `after ${occasion}, the timer has the schedule that it got from the previous release`,
+    expected.flatMap((pattern) => findMissingText(stdout, pattern)),
+  );
+}
+
 async function verifyPausedRunFinishes(cluster: LabCluster, { version }: NewerPackage): Promise<readonly Verdict[]> {
   const ownNode = cluster.node('pve1');
   const { run: runId = '' } = await readProxrollStatus(cluster);
@@ -153,7 +185,7 @@ async function verifyPageShowsInventory(cluster: LabCluster): Promise<Verdict> {
 }
 
 async function verifyTimerUsesApproval(cluster: LabCluster, { version }: NewerPackage): Promise<Verdict> {
-  await startServiceFromTimer(cluster);
+  await startServiceFromActiveTimer(cluster);
   await waitForServiceEnd(cluster);
   const events = (await readLatestJournalEntries(cluster.node('pve1'))).map(({ event }) => event);
   const [began, ended] = [events[0], events.at(-1)];
@@ -162,6 +194,29 @@ async function verifyTimerUsesApproval(cluster: LabCluster, { version }: NewerPa
     ...(isTimerRun ? [] : ['the timer started no approved run']),
     ...(ended?.type === 'run.finished' && ended.patched.join() === 'pve1' ? [] : [`the journal ends with ${JSON.stringify(ended)}`]),
   ]);
+}
+
+/** The two earlier runs only follow plans of the previous release, so a third one makes its own plan. */
+async function verifyRejectionHolds(cluster: LabCluster): Promise<readonly Verdict[]> {
+  const { name, version } = rejectedUpdate;
+  await cluster.repository.add([laterUpdate]);
+  const run = await observeRun(cluster, () => runAsOperator(cluster, 'proxroll run --node pve3 --yes'));
+  const { stdout: listed } = await captureAsOperator(cluster, 'proxroll reject');
+  const policies = await Promise.all(cluster.nodes.map(({ address }) => cluster.ssh.run(address, `apt-cache policy ${name}`)));
+  return [
+    createVerdict(
+      'the version that the previous release rejected is still listed, with its reason',
+      findMissingText(listed, new RegExp(`^${name} +${version} +all .*\\n.*: ${rejectionReason}$`, 'm')),
+    ),
+    createVerdict(
+      'a run that this package plans installs a later update, and nothing else',
+      findUnexpectedRun(run, { pve3: { installs: [`${laterUpdate.name} ${laterUpdate.version}`] } }),
+    ),
+    createVerdict(
+      'no run has installed the rejected version, although apt offers it on every node',
+      policies.flatMap((policy) => findMissingText(policy, new RegExp(`Installed: 1\\s+Candidate: ${version}$`, 'm'))),
+    ),
+  ];
 }
 
 function openPage(cluster: LabCluster, path: string, account = 'anna@pam'): Promise<string> {
