@@ -15,11 +15,13 @@ import { wholeRunSubject } from '../model/run/hook.ts';
 
 export type ApprovalSettings = Pick<Config, 'on_repository_change'> & Partial<Pick<Config, 'drain'>>;
 
+type PlanWithHooks = Plan & Required<Pick<Plan, 'hooks'>>;
+
 /** Describes everything that the plan does beyond the approved one. The approval covers the plan if the list is empty. */
 export function listUnapprovedWork(approved: Plan, plan: Plan, config: ApprovalSettings): readonly string[] {
   const acceptsOtherUpdates = config.on_repository_change === 'continue';
   // Release 0.4.0 saved the commands of hooks with secrets that are masked now.
-  const withHashes = (one: Plan): Plan => ({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
+  const withHashes = (one: Plan): PlanWithHooks => ({ ...one, hooks: one.hooks?.map(addHookCommandHashes) ?? [] });
   const admitted = withHashes(translateLegacyNodePlans(approved, plan));
   const revised = withHashes(limitPossibleRestarts(plan, approved));
   const widenings = listPlanWidenings({ admitted, revised });
@@ -43,13 +45,11 @@ function compareMachineTurn(
 }
 
 /** A hook may protect its machines, so it is only dropped together with them. */
-function listDroppedHooks({ hooks = [] }: Plan, plan: Plan): readonly { readonly subject: string; readonly what: string }[] {
+function listDroppedHooks({ hooks }: PlanWithHooks, plan: PlanWithHooks): readonly { readonly subject: string; readonly what: string }[] {
   const turns = [...plan.nodePlans, ...(plan.machines ?? [])].map(({ node }) => node);
   const affected = new Set([wholeRunSubject.title, ...turns, ...listPlannedInterruptions(plan).map(({ title }) => title)]);
   return hooks
-    .filter(
-      ({ name, subjects }) => plan.hooks?.some((hook) => hook.name === name) !== true && subjects.some((title) => affected.has(title)),
-    )
+    .filter(({ name, subjects }) => !plan.hooks.some((hook) => hook.name === name) && subjects.some((title) => affected.has(title)))
     .map(({ name }) => ({ subject: `hook ${name}`, what: 'no longer runs' }));
 }
 

@@ -49,8 +49,8 @@ export function judgeEarlierBackup<Turn extends GuestTurn>(
  */
 export function listRestorableTurns<Turn extends GuestTurn>(turns: readonly Turn[]): readonly Turn[] {
   const unsettled = turns.slice(turns.map(({ outcome }) => outcome).lastIndexOf('verified') + 1);
-  const backedUp = unsettled.filter(({ outcome, backup }) => outcome !== 'unchanged' && backup?.volume !== undefined);
-  const [oldest, newest] = [backedUp[0], backedUp.at(-1)];
-  if (oldest === undefined || newest === undefined) return [];
+  const [oldest, ...later] = unsettled.filter(({ outcome, backup }) => outcome !== 'unchanged' && backup?.volume !== undefined);
+  if (oldest === undefined) return [];
+  const newest = later.at(-1) ?? oldest;
   return oldest.backup?.volume === newest.backup?.volume ? [oldest] : [newest, oldest];
 }

@@ -35,8 +35,8 @@ export function filterConfiguredInterfaces(links: readonly string[], configured:
  */
 function listPermanentLinks(links: readonly string[]): readonly string[] {
   const guestBridges = links.flatMap((name) => {
-    const [, bridge, tag] = /^(.+)v(\d{1,4})$/.exec(name) ?? [];
-    return bridge !== undefined && tag !== undefined && links.includes(bridge) ? [{ name, tag }] : [];
+    const tag = /v(\d{1,4})$/.exec(name)?.[1];
+    return tag !== undefined && links.includes(name.slice(0, -tag.length - 1)) ? [{ name, tag }] : [];
   });
   const isVlanPort = (name: string, tag: string) => name.endsWith(`.${tag}`) && links.includes(name.slice(0, -tag.length - 1));
   return links.filter((name) => !guestBridges.some((one) => one.name === name || isVlanPort(name, one.tag)));
