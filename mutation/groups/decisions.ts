@@ -30,7 +30,7 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'model/secrets/public-form': ['test/secrets/public-form.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],
-    'gates/approval-coverage': ['test/model/plan/plan-facts.test.ts', 'test/cli/approvals-of-0.5.0/clusters.test.ts'],
+    'gates/approval-coverage': ['test/model/plan/plan-facts.test.ts'],
     'engine/planning/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
     'gates/guest-failures': ['test/gates/guest-failures.test.ts'],
     'gates/lead-node-health': ['test/gates/lead-node.test.ts'],
@@ -41,6 +41,5 @@ export const decisionsGroup: AreaGroup = {
     'gates/node-health/network-areas': [nodeHealthTable],
     'gates/node-health/question': [nodeHealthTable],
     'gates/node-health/service-areas': [nodeHealthTable],
-    'model/plan/legacy-node-plans': ['test/cli/approvals-of-0.5.0/clusters.test.ts'],
   },
 };

@@ -36,12 +36,6 @@ export const disruptionGroup: AreaGroup = {
     'stages/pve/steps/canary': ['test/stages/pve/canary-trials.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
-    'model/guests/version-obstacles': ['test/cli/mixed-versions.test.ts', 'mixed-versions-drain-prefers-an-old-node'],
-    'model/guests/ha-version-targets': [
-      'test/cli/mixed-versions.test.ts',
-      'mixed-versions-one-node-is-already-on-9.3',
-      'mixed-versions-drain-prefers-an-old-node',
-    ],
     'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/pve/steps/return-permission': [

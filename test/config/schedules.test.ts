@@ -4,7 +4,15 @@ import { test } from 'node:test';
 import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { getMachineSettings } from '../../src/config/machine-settings.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
-import { findSchedule, listSchedules } from '../../src/config/schedules.ts';
+import {
+  applyRunSchedule,
+  findSchedule,
+  getAppliedScheduleName,
+  getSharedSettingKey,
+  hasNamedSchedules,
+  limitMachineSettings,
+  listSchedules,
+} from '../../src/config/schedules.ts';
 import type { Config } from '../../src/config/schema.ts';
 
 function parse(text: string): Config {
@@ -73,3 +81,43 @@ machines: { nas: { kind: linux, host: 192.0.2.5, ${own} } }`),
     ];
     for (const { upgrade = config.upgrade, reboot = 'when-needed' } of settings) assert.equal(`${upgrade} ${reboot}`, expected);
   });
+
+const getScheduleConfig = (config: Config, name: string): Config => (findSchedule(config, name) ?? assert.fail()).config;
+
+test('knows whether there are named schedules', () =>
+  assert.deepEqual([hasNamedSchedules(parse('schedule: sat 04:00')), hasNamedSchedules(parse(nightly))], [false, true]));
+
+test('names the schedule that was applied, and the key that decides a setting', () => {
+  const config = parse(`${nightly}    reboot: never\nschedule: sat 04:00`);
+  const [ofDefault, ofNightly] = [getScheduleConfig(config, 'default'), getScheduleConfig(config, 'nightly')];
+  assert.deepEqual([getAppliedScheduleName(ofDefault), getAppliedScheduleName(ofNightly)], ['default', 'nightly']);
+  assert.equal(getSharedSettingKey(ofNightly, 'reboot'), 'schedules.nightly.reboot');
+  assert.equal(getSharedSettingKey(ofNightly, 'upgrade'), 'upgrade');
+  assert.equal(getSharedSettingKey(ofDefault, 'reboot'), 'reboot');
+  assert.equal(findSchedule(config, 'weekly'), undefined);
+});
+
+test('a schedule inherits the windows and the notice that it does not set', () => {
+  const config = parse(`${nightly}  own: { schedule: daily 04:00, windows: sun 01:00-05:00, announce_runs: false }
+windows: sat 02:00-06:00
+announce_runs: true`);
+  const [inherited, own] = [getScheduleConfig(config, 'nightly'), getScheduleConfig(config, 'own')];
+  assert.deepEqual([inherited.windows, inherited.announce_runs], [['sat 02:00-06:00'], true]);
+  assert.deepEqual([own.windows, own.announce_runs], [['sun 01:00-05:00'], false]);
+});
+
+const machine = { checks: [], snapshot: true } as const;
+
+test('a run without a schedule keeps all settings', () => {
+  const config = parse('reboot: never');
+  assert.equal(applyRunSchedule(config, undefined), config);
+  assert.deepEqual(limitMachineSettings({ ...machine, upgrade: 'full', reboot: 'always' }, undefined), {
+    ...machine,
+    upgrade: 'full',
+    reboot: 'always',
+  });
+});
+
+for (const upgrade of ['command', 'security'] as const)
+  test(`a machine keeps its own upgrade: ${upgrade} under a schedule for security updates`, () =>
+    assert.deepEqual(limitMachineSettings({ ...machine, upgrade }, { name: 'nightly', upgrade: 'security' }), { ...machine, upgrade }));

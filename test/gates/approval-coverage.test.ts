@@ -21,6 +21,11 @@ const withBackup = (changes: Partial<PlannedBackup> = {}): Plan => {
   const backup = { storage: 'usb', leftOut: ['mp0 (/srv)'], ...changes };
   return guest({ steps: [{ ...buildMachineStep('guests:vzdump'), backup }, buildMachineStep('guests:upgrade')] });
 };
+const poolHook = { name: 'pool', subjects: ['pve2', 'pve9'], before: ['/bin/a'] };
+const mailHook = { ...poolHook, name: 'mail' };
+const stoppingDb = node({ disrupts: [{ vmid: 101, title: 'vm 101 (db)', effect: 'stop' }] }, 'upgrade');
+const webWithAgent = buildTestMachinePlan({ node: 'vm 202 (web)', steps: [buildMachineStep('guests:agent')] });
+const afterWeb = (plan: Plan): Plan => ({ ...plan, machines: [webWithAgent, ...(plan.machines ?? [])] });
 const noPackages = { set: buildPackageSet({ changes: [] }) };
 const mayRestart = { restartCauses: [{ kind: 'update-command', packages: [] }] } as const;
 
@@ -57,6 +62,33 @@ const cases: readonly (readonly [change: string, approved: Plan, plan: Plan, wor
     guest({}, 'snapshot', 'upgrade'),
     withBackup(),
     ['ct 201 (dns): no longer gets a snapshot', 'ct 201 (dns): is backed up to usb'],
+  ],
+  [
+    'further steps that only another machine was to get',
+    afterWeb(guest({}, 'upgrade')),
+    afterWeb(guest({}, 'upgrade', 'agent', 'certificate')),
+    ['ct 201 (dns): has further steps: agent, certificate'],
+  ],
+  ['the steps that install approved packages', guest({}), guest({}, 'fetch', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'), []],
+  ['a further clean-up', guest({}, 'upgrade'), guest({}, 'upgrade', 'drop-backup', 'clean-up'), []],
+  [
+    'another kernel',
+    node({ steps: [buildNodeStep('reboot', { expectedKernel: '6.14.8-2-pve' })] }),
+    node({ steps: [buildNodeStep('reboot', { expectedKernel: '6.17.2-1-pve' })] }),
+    ['pve2: is currently set to boot kernel 6.17.2-1-pve'],
+  ],
+  ['a hook that is kept', hook('pve2'), hook('pve2'), []],
+  [
+    'one of two hooks that is dropped while one of its machines is patched',
+    buildTestPlan({ hooks: [poolHook, mailHook] }),
+    buildTestPlan({ hooks: [mailHook] }),
+    ['hook pool: no longer runs'],
+  ],
+  [
+    'a dropped hook of a guest that is still stopped',
+    { ...stoppingDb, hooks: [{ ...poolHook, subjects: ['vm 101 (db)'] }] },
+    stoppingDb,
+    ['hook pool: no longer runs'],
   ],
   ['a dropped hook', hook('pve2'), buildTestPlan(), ['hook pool: no longer runs']],
   ['a hook that is dropped with its guest', hook('vm 101 (db)'), buildTestPlan(), []],

@@ -86,3 +86,18 @@ test('names the suspect packages and the way back', () => {
     'to go back: proxroll rollback pve2 --package pve-qemu-kvm (or qemu-server, swtpm)',
   );
 });
+
+test('offers a rollback only for the suspects that a run has installed', () => {
+  const byHand = ['swtpm', 'lxcfs'].map((name) => ({ name, version: '0.8', isInstalledByHand: true as const }));
+  assert.equal(formatPackageRollbackAdvice('pve2', [...byHand, newQemu]), 'to go back: proxroll rollback pve2 --package pve-qemu-kvm');
+  assert.equal(
+    formatPackageRollbackAdvice('pve2', byHand),
+    'to go back, install the previous swtpm (or lxcfs) on pve2 with apt, and keep the new one out: proxroll reject swtpm 0.8',
+  );
+});
+
+test('a rollback tries no canary', () => {
+  const rollback = { kind: 'kernel', node: 'pve2', to: '6.14.8-2-pve', from: '6.17.2-1-pve', rejects: [] } as const;
+  const turn = { node: 'pve2', set: qemu, drainScope: 'all', awaited: [] } as const;
+  assert.deepEqual(listCanaryTrials(turn, clusterState({ guests: [db] }), { ...config({ guests: { canaries } }), rollback }), []);
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../src/gates/canary-results.ts';
+import { decideTrialState, filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from '../../src/gates/canary-results.ts';
 import type { CanaryFailure, CanaryRecord } from '../../src/model/cluster/canary-record.ts';
 import type { NodeFacts } from '../../src/model/cluster/node.ts';
 import { guestKinds } from '../../src/model/packages/guest-runtime.ts';
@@ -52,6 +52,13 @@ const cases: readonly (readonly [title: string, records: readonly CanaryRecord[]
   ['no canary has been restarted', [], [upgraded], 'untried'],
   ['a canary has passed', [passed], [upgraded], 'passed'],
   ['a canary of the other kind has passed', [{ ...passed, kind: 'lxc' }], [upgraded], 'untried'],
+  ['only the return of another guest has failed', [{ ...failed, returnedInRun: '20260301-0400-0a84' }], [upgraded], 'untried'],
+  [
+    'another node would get all suspects among other updates',
+    [failed],
+    [rolledBack, buildNode('pve3', '1.1', '1.0', 'curl', 'qemu-server')],
+    'failed',
+  ],
   ['another version has failed', [{ ...failed, version: '1.0' }], [upgraded], 'untried'],
   ['another package has failed', [{ ...failed, package: 'pve-qemu-kvm' }], [upgraded], 'untried'],
   ['the node of the canary still has all suspects', [failed], [upgraded, waiting], 'failed'],
@@ -78,3 +85,14 @@ for (const [title, canaries, nodes, state] of cases)
 
 test('counts an update as untried if the records are damaged', () =>
   assert.deepEqual(decideTrialState('qemu', server, { nodes: [upgraded], updateTrials: unknownValue('damaged') }), { state: 'untried' }));
+
+for (const [title, facts, set, expected] of [
+  ['gets it', waiting, packageSet('qemu-server'), true],
+  ['gets another version', upgraded, { ...packageSet(), changes: [{ name: 'qemu-server', to: '1.2', origin: '' }] }, false],
+  ['has it', upgraded, packageSet(), true],
+  ['does not answer', silent('pve2'), packageSet(), false],
+  ['cannot list its packages', node('pve2', { facts: { versions: unknownValue('locked') } }), packageSet(), false],
+  ['has left the cluster', undefined, packageSet(), false],
+] as const)
+  test(`a node that ${title} ${expected ? 'has' : 'is not known to have'} a version after its upgrade`, () =>
+    assert.equal(hasVersionAfterUpgrade(facts, set, server), expected));

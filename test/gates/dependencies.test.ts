@@ -3,18 +3,19 @@ import { test } from 'node:test';
 import {
   getStorageDependencyDepth,
   guestToMachineIdentity,
-  nodeToMachineIdentity,
-  listRequiredStorages,
-  listStoragesServedByMachine,
+  hostRefersToMachine,
+  listAutostartGuestsUsingMachineStorage,
   listGuestsUsingMachineStorage,
+  listRequiredStorages,
   listSharesProvidedByMachine,
   listStorageServers,
   listStoragesProvidedByMachine,
+  listStoragesServedByMachine,
   listStoragesUsedByGuest,
   listUnreadStorageFacts,
   needsMachineForStorage,
+  nodeToMachineIdentity,
   providesQuorumVote,
-  hostRefersToMachine,
 } from '../../src/gates/dependencies.ts';
 import type { GuestFacts, GuestVolume } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
@@ -279,3 +280,34 @@ for (const [title, routes, expected] of [
     const membership: ClusterMembership = { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], device)) };
     assert.equal(providesQuorumVote(router, { membership, routes }), expected);
   });
+
+test('an unread route is reported although all mounts and other routes have been read', () => {
+  const { nodes, routes } = unreadTopology;
+  const guests = knownValue([guest(101)]);
+  assert.deepEqual(listUnreadStorageFacts({ nodes, routes, guests }), [routeFact]);
+  assert.deepEqual(listUnreadStorageFacts({ nodes, routes: [route('storage', 'pve1', unreadHop)], guests }), [routeFact]);
+  assert.deepEqual(listUnreadStorageFacts({ nodes, routes: [route('storage', 'pve1', { kind: 'hidden' })], guests }), []);
+});
+
+const onTank = withVolumes(101, volume('scsi0', 'tank'));
+for (const [title, consumer, expected] of [
+  ['a running guest', onTank, true],
+  ['a stopped guest', { ...onTank, status: knownValue({ kind: 'stopped' } as const) }, true],
+  ['the server itself', { ...onTank, vmid: 110 }, false],
+  ['a template', { ...onTank, template: true }, false],
+  ['an HA guest', { ...onTank, ha: { requested: 'started', crmState: 'started' } }, false],
+  ['a guest without onboot', guest(101, { configFacts: { volumes: [volume('scsi0', 'tank')], onBoot: false } }), false],
+  ['a guest whose configuration cannot be read', guest(101, { config: unknownValue('damaged') }), false],
+  ['a guest on another storage', guest(101), false],
+] as const)
+  test(`${title} ${expected ? 'is' : 'is not'} among the consumers that a node starts when it boots`, () =>
+    assert.deepEqual(
+      listAutostartGuestsUsingMachineStorage(fileServer, { storageServers: { tank: 'nas' }, guests: knownValue([consumer]) }),
+      expected ? [consumer] : [],
+    ));
+
+test('no consumer is known to start at boot if the guests cannot be listed', () =>
+  assert.deepEqual(
+    listAutostartGuestsUsingMachineStorage(fileServer, { storageServers: { tank: 'nas' }, guests: unknownValue('no quorum') }),
+    [],
+  ));

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../src/gates/disruption.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { guest } from '../builders.ts';
 
 const proceed = { kind: 'proceed' } as const;
 const peer = (address: string, answers: boolean) => ({ address, answers });
@@ -20,6 +21,35 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
       kind: 'wait',
       why: 'it provides the storage for ct 102, which pve2 is about to start after its boot',
       fix: 'wait until pve2 has started its guests (systemctl status pve-guests)',
+    },
+  ],
+  [
+    'waits for a backup server whose next job is about to start',
+    { kind: 'scheduled-job', job: 'backup job nightly starts in 4 min' },
+    { kind: 'wait', why: 'backup job nightly starts in 4 min', fix: 'wait until the backup server is idle' },
+  ],
+  ['allows the rollback of a server that nobody has used', { kind: 'clients-since-snapshot', activities: [] }, proceed],
+  [
+    'refuses the rollback of a server that is in use again',
+    { kind: 'clients-since-snapshot', activities: ['a backup of vm 101'] },
+    {
+      kind: 'refuse',
+      why: 'it is in use again, and a rollback would discard that work: a backup of vm 101',
+      fix: 'repair the server, or roll it back yourself once it is idle',
+    },
+  ],
+  [
+    'waits for a locked guest',
+    { kind: 'lock', lock: 'backup', fix: 'qm unlock 101' },
+    { kind: 'wait', why: 'it is locked (backup)', fix: 'qm unlock 101' },
+  ],
+  [
+    'refuses a machine that may serve a storage of an unknown type',
+    { kind: 'unidentified-storage', storage: { storage: 'san', type: 'linstor', consumers: [guest(101, { name: 'db' })] } },
+    {
+      kind: 'refuse',
+      why: 'it may serve storage san of the unknown type linstor, which has the disks of vm 101 (db)',
+      fix: 'name its server with storage_servers: { san: ADDRESS }, or write none as the address if it survives the restart of any one machine',
     },
   ],
   ['allows a quorum device whose vote is not needed', { kind: 'quorum', remainingVotes: 2, requiredVotes: 2 }, proceed],

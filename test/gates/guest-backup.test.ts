@@ -29,6 +29,9 @@ const predictions: readonly (readonly [string, GuestKind, readonly string[], obj
   ['a mount point needs backup=1', 'lxc', [root, 'mp0: nfs:101/a.raw,mp=/a'], { leftOut: ['mp0 (no backup=1)'] }],
   ['a raw mount entry is left out', 'lxc', [root, 'lxc.mount.entry: /srv/a a none bind 0 0'], { leftOut: ['/srv/a'] }],
   ['a device is no data', 'lxc', [root, 'lxc.mount.entry: /dev/dri dev/dri none bind 0 0'], { leftOut: [] }],
+  ['a passed-through device is no data', 'lxc', [root, 'dev0: /srv/render'], { leftOut: [] }],
+  ['a mapped device is no data', 'qemu', ['hostpci0: mapping=gpu'], { leftOut: [] }],
+  ['an installation image is no data', 'qemu', ['ide2: nfs:iso/a.iso,media=cdrom,backup=0'], { leftOut: [] }],
   ['a detached volume does not count', 'lxc', [root, 'unused0: nfs:101/a.raw'], { leftOut: [] }],
   ['two volumes freeze it for a moment', 'lxc', [root, 'mp0: btrfs:101/a.raw,mp=/a,backup=1'], { leftOut: [], freeze: 'moment' }],
   ['a volume without snapshots freezes it', 'lxc', [root, 'mp0: nfs:101/a.raw,mp=/a,backup=1'], { leftOut: [], freeze: 'copy' }],
@@ -91,4 +94,38 @@ test('the disruption gate is asked only about a backup that freezes the guest fo
   const isGated = (freeze: 'moment' | 'copy') =>
     isGatedStep({ ...buildMachineStep('guests:vzdump'), backup: { storage: 'usb', leftOut: [], freeze } });
   assert.deepEqual([isGated('moment'), isGated('copy')], [false, true]);
+});
+
+for (const plugin of ['lvmthin', 'rbd', 'drbd'])
+  test(`prediction: a container on ${plugin} is not frozen`, () => {
+    const config = parseGuestConfig('lxc', ['rootfs: pool:vm-101-disk-0']);
+    assert.deepEqual(predictBackup({ kind: 'lxc', node: 'pve1' }, config, 'usb', [row('pool', plugin)]), { storage: 'usb', leftOut: [] });
+  });
+
+test('says how to get a usable backup storage', () => {
+  assert.equal(findUnusableBackupStorage('usb', 'pve1', undefined)?.remedy, 'name another storage in the setting backup');
+  assert.equal(
+    findUnusableBackupStorage('usb', 'pve1', row('usb', 'dir', { available: false }))?.remedy,
+    'make storage usb available on pve1',
+  );
+  assert.equal(
+    findBackupSpaceShortage(withFree(0), [], gib)?.remedy,
+    'free space on storage usb, or name another storage in the setting backup',
+  );
+});
+
+test('leaves it to vzdump to find out whether a backup fits on a storage without a size', () => {
+  assert.equal(hasAmpleBackupSpace(row('usb', 'dir'), parseGuestConfig('lxc', [root]), gib), true);
+  assert.equal(findBackupSpaceShortage(row('usb', 'dir'), [backup(30, { bytes: 4 * gib })], gib), undefined);
+});
+
+test('a backup may be dated up to five minutes ahead', () => {
+  const find = (aheadMs: number) =>
+    findRecentBackup(
+      guest(101),
+      [backup(0, { atMs: takenAtMs + aheadMs })],
+      { nodes: [node('pve1')], takenAtMs },
+      { backups: { newest: 'any' } },
+    )?.volume;
+  assert.deepEqual([find(300_000), find(300_001)], ['usb:0h', undefined]);
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clearFailuresOfRunningGuests, listFailuresAgainst } from '../../src/gates/guest-failures.ts';
+import { clearFailuresOfRunningGuests, isKernelRunning, listFailedReturns, listFailuresAgainst } from '../../src/gates/guest-failures.ts';
 import type { FailedGuest, FailedReturn } from '../../src/model/cluster/canary-record.ts';
 import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
 import { emptyPackageSet } from '../../src/model/packages/package-set.ts';
-import { knownValue } from '../../src/model/query-result.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { guest, node } from '../builders.ts';
 
 const vm: FailedGuest = { vmid: 107, kind: 'qemu' };
@@ -62,3 +62,26 @@ for (const [title, pending, run, count] of [
     const set = { ...emptyPackageSet, changes: Object.entries(pending).map(([name, to]) => ({ name, from: '1', to, origin: 'Debian' })) };
     assert.equal(listFailuresAgainst(set, { updateTrials: knownValue({ kernels: [], canaries: [record] }) }, run).length, count);
   });
+
+for (const [title, others, expected] of [
+  ['runs it', [pve2], true],
+  ['has left the cluster', [], false],
+  ['does not answer', [node('pve2', { host: { answered: false, code: 'unreachable', why: 'no route' } })], false],
+  ['cannot name its kernel', [node('pve2', { facts: { kernel: unknownValue('timeout') } })], false],
+] as const)
+  test(`a kernel ${expected ? 'counts' : 'does not count'} as running if its node ${title}`, () =>
+    assert.equal(isKernelRunning(failedKernel(running, [vm]), { nodes: [node('pve1'), ...others] }), expected));
+
+test('a cleared kernel keeps the rest of its record, and a kernel without a failure is left alone', () => {
+  const healthy = { ...failedKernel(running, [vm]), failure: undefined };
+  const cluster = { nodes: [pve2], guests: knownValue([guest(107, { node: 'pve2' })]) };
+  const { kernels } = clearFailuresOfRunningGuests({ kernels: [failedKernel(running, [vm]), healthy], canaries: [] }, cluster);
+  assert.deepEqual(kernels, [healthy, healthy]);
+});
+
+test('the failure of a canary is no failed return, and unreadable records have none', () => {
+  const canaries = [{ ...record, returnedInRun: undefined }, record];
+  assert.deepEqual(listFailedReturns({ updateTrials: knownValue({ kernels: [], canaries }) }), [record]);
+  assert.deepEqual(listFailedReturns({ updateTrials: unknownValue('damaged') }), []);
+  assert.deepEqual(listFailedReturns({}), []);
+});

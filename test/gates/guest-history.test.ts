@@ -42,3 +42,18 @@ test('the newest backup and the first one since the guest was fully verified are
   assert.deepEqual(list(turn('1', 'failed', 'a'), turn('2', 'failed', 'a')), ['1']);
   assert.deepEqual(list(turn('1', 'failed', 'a'), turn('2', 'failed', 'b'), turn('3', 'failed', 'c')), ['3', '1']);
 });
+
+test('the backup of a turn that changed nothing is not offered', () =>
+  assert.deepEqual(listRestorableTurns([turn('1', 'unchanged', 'a'), turn('2', 'failed')]), []));
+
+for (const [turns, why] of [
+  [undefined, 'the journals on this node do not confirm that it is no longer needed'],
+  [[made, turn('second', 'failed'), current], "the guest's update in run second did not succeed"],
+  [[made], 'the guest was not verified between that backup and the new one'],
+  [[turn('first', 'work-left', 'a'), current], 'the work that run first left for the guest has not been verified'],
+] as const)
+  test(`keeps an earlier backup because ${why}`, () =>
+    assert.deepEqual(
+      judgeEarlierBackup('a', 'first', turns, () => true),
+      { kind: 'keep', why },
+    ));

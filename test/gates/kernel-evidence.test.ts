@@ -62,19 +62,54 @@ const table: readonly (readonly [string, Situation, string])[] = [
     'verified fell-back',
   ],
   ['what may be a rollback', { facts: boots(old, old), state: { rejections: unknownValue('damaged') } }, 'verified'],
+  ['the silence of its node', { state: { nodes: [node('pve1'), node('pve3', silent)] } }, 'verified'],
+  ['the removal of its node', { state: { nodes: [node('pve1')] } }, 'verified'],
+  ['an unreadable kernel version', { facts: { ...logged, kernel: unknownValue('timeout') } }, 'verified'],
+  ['kernel errors while the rejections are damaged', { facts: logged, state: { rejections: unknownValue('damaged') } }, 'verified errors'],
+  ['a rejection of the kernel that the node keeps', { state: rejected }, 'verified'],
+  ['a run that ended during the reboot', { record: { stage: 'rebooting' } }, 'rebooting'],
+  ['kernel errors of a kernel that every node runs', { facts: logged, pve1: node('pve1', { facts: boots(current) }) }, 'verified'],
   ['a kernel that is only installed', { facts: boots(old), record: { stage: 'planned' } }, 'planned'],
   ['a kernel that a person has booted', { record: { stage: 'planned' } }, 'verified'],
   ['the node whose turn it is', { facts: boots(old), record: { stage: 'rebooting' }, state: { lock } }, 'rebooting'],
 ];
 
-for (const [description, { record, facts, pve1, state, keys, isInRun = false }, expected] of table)
-  test(`records "${expected}" after ${description}`, () => {
-    const healthy = { ...boots(current), kernelErrors: knownValue([]), services: knownValue({ pveproxy: 'active' }) };
-    const nodes = [node('pve1', { facts: boots(old), ...pve1 }), node('pve3', { facts: { ...healthy, ...facts } })];
-    const updateTrials = knownValue({ kernels: [{ ...stored, ...record }], canaries: [] });
-    const records = addKernelEvidence({ ...clusterState({ nodes }), updateTrials, ...state }, config(keys), isInRun);
+const healthy = { ...boots(current), kernelErrors: knownValue([]), services: knownValue({ pveproxy: 'active' }) };
+
+function addEvidence({ record, facts, pve1, state, keys, isInRun = false }: Situation): readonly KernelRecord[] {
+  const nodes = [node('pve1', { facts: boots(old), ...pve1 }), node('pve3', { facts: { ...healthy, ...facts } })];
+  const updateTrials = knownValue({ kernels: [{ ...stored, ...record }], canaries: [] });
+  return addKernelEvidence({ ...clusterState({ nodes }), updateTrials, ...state }, config(keys), isInRun);
+}
+
+for (const [description, situation, expected] of table)
+  test(`records "${expected}" after ${description}`, () =>
     assert.deepEqual(
-      records.map(({ stage, failure }) => `${stage} ${failure?.cause ?? ''}`.trim()),
+      addEvidence(situation).map(({ stage, failure }) => `${stage} ${failure?.cause ?? ''}`.trim()),
       [expected],
-    );
-  });
+    ));
+
+test('a lasting failure keeps the evidence of the one that it replaces', () => {
+  const [record] = addEvidence({ facts: logged, record: failed('unhealthy') });
+  assert.equal(record?.failure?.cause, 'errors');
+  assert.equal(record.failure.detail, 'new kernel errors on pve3: Unit Hang; earlier: seen');
+});
+
+test('the same kernel errors are not recorded twice', () =>
+  assert.deepEqual(addEvidence({ facts: logged, record: failed('errors') })[0]?.failure, { cause: 'errors', detail: 'seen' }));
+
+test('a record that gains nothing is returned as it is, so that nothing is written', () => {
+  const record: KernelRecord = { ...stored, stage: 'planned' };
+  const state = { ...rejected, updateTrials: knownValue({ kernels: [record], canaries: [] }) };
+  assert.equal(addEvidence({ facts: boots(old, old), state })[0], record);
+});
+
+test("one node's kernel errors are not recorded for another", () => {
+  const updateTrials = knownValue({ kernels: [{ ...stored, node: 'pve1' }, stored], canaries: [] });
+  const nodes = [node('pve1', { facts: healthy }), node('pve2', { facts: boots(old) }), node('pve3', { facts: { ...healthy, ...logged } })];
+  const records = addEvidence({ state: { nodes, updateTrials } });
+  assert.deepEqual(
+    records.map(({ failure }) => failure?.cause),
+    [undefined, 'errors'],
+  );
+});

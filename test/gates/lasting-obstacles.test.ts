@@ -4,7 +4,7 @@ import { findLastingTargetObstacle, findOwnLastingObstacle } from '../../src/gat
 import type { ClusterState, HaRule } from '../../src/model/cluster/cluster-state.ts';
 import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
 import type { GuestConfig, GuestFacts, ReplicaFacts, RequiredHostPath } from '../../src/model/guests/guest.ts';
-import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../src/model/query-result.ts';
 import { gib } from '../../src/model/text/format.ts';
 import { clusterState, config, guest, ha, node, service, standaloneNodeState, storage, volume } from '../builders.ts';
 
@@ -47,10 +47,45 @@ const withMapping = (...nodes: readonly string[]): ClusterState => ({
   ...healthy,
   mappings: knownValue([{ kind: 'pci', id: 'gpu', nodes, live: true }]),
 });
+const sharedFolder = { key: 'mp0', volume: '/mnt/a', use: 'bind-mount', declaredShared: true } as const;
 const hasWan = links(['vmbr0', 'vmbr1'], ['vmbr0', 'vmbr1']);
 
 const lasting: readonly (readonly [title: string, found: string | undefined, expected: string])[] = [
   ['a single node', findObstacle(vm(), standaloneNodeState()), 'there is no other node'],
+  ['a single node, whatever the guest needs', findOwnLastingObstacle(vm(localDisk), standaloneNodeState()), 'there is no other node'],
+  [
+    'an HA target that receives no guests, on a release without HA rules',
+    findObstacle(managed(vm()), clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), closed('pve3')),
+    'the HA manager may send it to pve3: it has receive_guests: false',
+  ],
+  [
+    'a bridge that only the last node has',
+    findObstacle(
+      vm({ bridges: ['vmbr1'] }, { node: 'pve3' }),
+      clusterState({ nodes: [node('pve1', { facts: links(['vmbr0'], ['vmbr0']) }), node('pve3', { facts: hasWan })] }),
+    ),
+    'pve1: that node has no vmbr1',
+  ],
+  ['a cluster of one node', findObstacle(vm(), clusterState({ nodes: [node('pve1')] })), 'there is no other node'],
+  [
+    'a local disk beside a folder of the host',
+    findObstacle(vm({ volumes: [...localDisk.volumes, sharedFolder] }), healthy),
+    'local disks on local-lvm without a replica',
+  ],
+  [
+    'a missing replica of a guest with an EFI disk',
+    findObstacle(
+      vm({ volumes: [volume('efidisk0', 'local-lvm'), ...localDisk.volumes] }, { replicas: knownValue([replica('pve2')]) }),
+      healthy,
+      closed('pve2'),
+    ),
+    'pve2: it has receive_guests: false; pve3: it has no replica there',
+  ],
+  [
+    'a preferred HA target that receives no guests',
+    findObstacle(managed(vm()), withHa({ nodes: ['pve1', 'pve3'] }), closed('pve3')),
+    'the HA manager may send it to pve3: it has receive_guests: false',
+  ],
   ['a local disk', findObstacle(vm(localDisk), healthy), 'local disks on local-lvm without a replica'],
   [
     'a local disk of a guest that is locked',
@@ -126,9 +161,28 @@ for (const [title, found, expected] of lasting) test(`lasting: ${title}`, () => 
 const unavailable = names.map((name) => storage(name, 'nfs', { available: false }));
 const full = { memory: knownValue({ totalBytes: 64 * gib, availableBytes: 0 }) };
 const prefersPve2 = { nodes: ['pve1', 'pve2'] };
+const withHaRules = (rules: QueryResult<readonly HaRule[]>): ClusterState =>
+  clusterState({ ha: knownValue({ ...ha([service('vm:101', 'pve1'), service('vm:102', 'pve2')]), rules }) });
+const keptOffPve2 = knownValue<readonly HaRule[]>([
+  { kind: 'node-affinity', id: 'r', services: ['vm:101'], strict: false, ...prefersPve2 },
+  { kind: 'resource-affinity', id: 'apart', services: ['vm:101', 'vm:102'], affinity: 'negative' },
+]);
 
 const passing: readonly (readonly [title: string, found: string | undefined])[] = [
   ['nothing', findObstacle(vm(), healthy)],
+  ['mappings that were not read', findObstacle(vm(mappedGpu), healthy)],
+  ['a shared folder of the host', findObstacle(vm({ volumes: [sharedFolder] }, { kind: 'lxc' }), healthy)],
+  [
+    'one of two storages that its node does not list',
+    findObstacle(vm({ volumes: [volume('scsi0', 'nfs'), volume('scsi1', 'san')] }), healthy),
+  ],
+  ['one node that receives no guests, for a guest outside HA', findObstacle(vm(), withHa(), closed('pve2'))],
+  ['unknown HA rules', findObstacle(managed(vm()), withHaRules(unknownValue('timeout')), closed('pve2'))],
+  ['an HA target of lower priority that receives no guests', findObstacle(managed(vm()), withHaRules(keptOffPve2), closed('pve3'))],
+  ['a replica on every node', findObstacle(replicated(replica('pve2'), replica('pve3')), healthy)],
+  ['an SDN zone for two nodes', findObstacle(vm({ bridges: ['lab'] }), { ...healthy, networkNodes: { lab: ['pve1', 'pve3'] } })],
+  ['an empty network configuration', findObstacle(vm({ bridges: ['vmbr1'] }), withTargets(links(['vmbr0'], []), {}, hasWan))],
+  ['a bridge that its own node lacks too', findObstacle(vm({ bridges: ['vmbr2'] }), withTargets(hasWan, {}, hasWan))],
   ['a backup lock', findObstacle(vm({}, { lock: 'backup' }), healthy)],
   ['an abnormal state', findObstacle(vm({}, { status: knownValue({ kind: 'odd', word: 'io-error' }) }), healthy)],
   ['an unreadable configuration', findObstacle(vm({}, { config: unknownValue('timeout') }), healthy)],

@@ -382,3 +382,58 @@ test('a pending kernel is withheld even if apt lists no versions, and the pin sa
   assert.deepEqual(listPins('pve1'), [{ ...pin, reason: 'pve2 has to run it first' }]);
   assert.deepEqual(listPins('pve2'), [{ ...pin, reason: 'the other nodes wait for the kernel that pve2 runs' }]);
 });
+
+test('a kernel has one clean run, and none once the lead node has gone back from it', () => {
+  assert.deepEqual(remember([old, booted, [k5, 'b', 6]])?.record.cleanRuns.at(-2), { kernel: k4, days: 30 });
+  assert.deepEqual(remember([old, [k5, 'b', 6], [k4, 'c', 0]])?.record.cleanRuns, [{ kernel: k4, days: 30 }]);
+});
+
+test('unknown health does not cost a kernel its clean run', () =>
+  assert.deepEqual(remember([old, [k5, 'b', 6, unreadable]])?.record.cleanRuns.at(-1), { kernel: k5, days: 6 }));
+
+test('a failure on another node is no damage of the lead node', () =>
+  assert.deepEqual(remember([old, [k5, 'b', 6, { stored: { node: 'pve3', failure } }]])?.damage, []));
+
+for (const [title, stored] of [
+  ['another node', { node: 'pve3' }],
+  ['another kernel', { kernel: k4 }],
+] as const)
+  test(`the baseline of ${title} excuses no error`, () =>
+    assert.equal(judge([old, [k5, 'b', 6, { ...hang, stored: { ...knowsHang.stored, ...stored } }]]).trial.state, 'failed'));
+
+const { kernelErrors: _errors, ...baselineWithoutErrors } = baseline;
+const leadNode = node('pve2', { facts: { kernelErrors: knownValue(hang.errors) } });
+const onTrial = { node: leadNode, record: advanceLeadNodeRecord(undefined, toObservation(booted)), isAwaited: true };
+
+test('a stored baseline without kernel errors inherits the known ones', () => {
+  const stored = { node: 'pve2', kernel: k5, run: 'first', stage: 'verified', bootId: 'b', companions: [] } as const;
+  const updateTrials = knownValue({ kernels: [{ ...stored, baseline: baselineWithoutErrors }], canaries: [] });
+  const choose = (earlier: LeadNodeReference['baseline']) =>
+    chooseLeadNodeReference({ ...onTrial, reference: { baseline: earlier } }, baseline, { updateTrials }).baseline.kernelErrors;
+  assert.deepEqual(choose({ ...baseline, kernelErrors: ['ACPI Error'] }), ['ACPI Error']);
+  assert.deepEqual(choose(baselineWithoutErrors), []);
+});
+
+test('a new baseline has each error once', () => {
+  const choose = (known: LeadNodeReference['baseline']) =>
+    chooseLeadNodeReference({ ...onTrial, isAwaited: false, reference: { baseline: known } }, known, {}).baseline.kernelErrors;
+  assert.deepEqual(choose({ ...baseline, kernelErrors: ['ACPI Error'] }), ['ACPI Error']);
+  assert.deepEqual(choose(baselineWithoutErrors), []);
+});
+
+test('a lead node that does not answer adds no errors and no damage', () => {
+  const silent = node('pve2', { host: { answered: false, code: 'unreachable', why: 'no route' } });
+  const { record, damage } = reviewLeadNodeHealth(
+    { ...onTrial, node: silent, reference: { baseline }, isPlanned: false },
+    clusterState(),
+    config(),
+  );
+  assert.deepEqual([record.newErrors, damage], [[], []]);
+});
+
+test('crashes count even after a plan has chosen the kernel', () => {
+  const crash = { bootId: 'b', endedAtMs: 0 };
+  const cluster = { ...clusterState(), bootFindings: { pve2: { unexplained: [crash, crash] } } };
+  const { damage } = reviewLeadNodeHealth({ ...onTrial, reference: { baseline }, isPlanned: true }, cluster, config());
+  assert.deepEqual(damage, [{ kernel: k5, detail: 'it has gone down 2 times without a shutdown, last in boot b', isUnknown: false }]);
+});

@@ -65,14 +65,28 @@ function pool(state: string, condition: ZfsPoolFacts['condition'], evidence = 's
 }
 
 /** The first member is on the patched node. */
+function toMembers(states: readonly VolumeMember['state'][]): readonly VolumeMember[] {
+  return states.map((state, at) => ({ name: `m${at}`, state, detail: state, ...(at === 0 ? { isLocal: true as const } : {}) }));
+}
+
 function volume(system: RedundancySystem, states: readonly VolumeMember['state'][]): Change {
-  const members = states.map((state, at) => ({ name: `m${at}`, state, detail: state, ...(at === 0 ? { isLocal: true as const } : {}) }));
+  const members = toMembers(states);
   return {
     baseline: { redundantVolumes: [{ system, name: 'v', healthyMembers: 2 }] },
     host: { redundancy: knownValue([{ system, volumes: knownValue(members.length === 0 ? [] : [{ name: 'v', members }]) }]) },
   };
 }
 
+/** Gives the states of the members of the volumes `v0`, `v1` and so on. */
+function severalVolumes(system: RedundancySystem, states: readonly (readonly VolumeMember['state'][])[]): Change {
+  const volumes = states.map((members, at) => ({ name: `v${at}`, members: toMembers(members) }));
+  return {
+    baseline: { redundantVolumes: volumes.map(({ name }) => ({ system, name, healthyMembers: 2 })) },
+    host: { redundancy: knownValue([{ system, volumes: knownValue(volumes) }]) },
+  };
+}
+
+const fellBack: Change = { observed: { fallback: knownValue({ cause: 'fell-back', detail: 'it runs the old kernel again' }) } };
 const service = (name: string, state: string): Change => ({ host: { services: knownValue({ ...active, [name]: state }) } });
 const failed = (unit: string): Change => ({ host: { failedUnits: knownValue(['old.service', unit]) } });
 const connected = (...indexes: number[]): Change => ({
@@ -118,6 +132,7 @@ function summarize(change: Change): string {
 
 const warn: Change = { config: { kernel_errors: 'warn', unchecked_storage: [] } };
 const downOsd = (isIn: boolean, unsettledPgs = 0) => cephWith({ osdStates: [{ id: 2, isUp: false, isIn }], unsettledPgs });
+const blockedLrm = { kind: 'lrm-blocked', node: 'pve3' } as const;
 const unread = unknownValue('it did not say');
 
 const table: readonly (readonly [description: string, change: Change, letters: string, headline?: string])[] = [
@@ -129,6 +144,14 @@ const table: readonly (readonly [description: string, change: Change, letters: s
   ['a failed unit', failed('new.service'), 'KKKw', 'new.service on pve3 has failed since patching began'],
   ['a failed job of proxroll', failed('proxroll-migrate-101.service'), 'KK--'],
   ['a failed container', failed('pve-container@200.service'), 'KK--'],
+  ["a failed VM's scope", failed('101.scope'), 'KK--'],
+  ...['my-proxroll-report.service', 'not-pve-container@1.service', 'session-4.scope', '101.scope.d.mount', 'pveproxy.service-check'].map(
+    (unit) => [`the failed unit ${unit}`, failed(unit), 'KKKw'] as const,
+  ),
+  ['a service that is not listed', { baseline: { activeServices: ['ceph-mon'] } }, 'PPK-', 'ceph-mon on pve3 is missing'],
+  ['a stopped HA service', service('pve-ha-lrm', 'inactive'), 'PKK-'],
+  ['an HA service that the run has blocked', { ...service('pve-ha-lrm', 'inactive'), temporaryChanges: [blockedLrm] }, '----'],
+  ['another stopped service while HA is blocked', { ...service('pveproxy', 'inactive'), temporaryChanges: [blockedLrm] }, 'PKK-'],
   ['a degraded pool', pool('DEGRADED', 'sick'), 'KKKK', 'pool tank of pve3 is DEGRADED: sdb UNAVAIL'],
   ['a suspended pool', pool('SUSPENDED', 'sick'), 'PPPP'],
   ['a resilver', pool('ONLINE', 'healing'), 'PPww', 'pool tank of pve3 is being resilvered: sdb UNAVAIL'],
@@ -174,6 +197,61 @@ const table: readonly (readonly [description: string, change: Change, letters: s
     { ...volume('drbd', ['failed']), config: { kernel_errors: 'pause', unchecked_storage: ['drbd'] } },
     '----',
   ],
+  ['a lost NVMe path', volume('nvme', ['healthy', 'failed']), 'KKKK'],
+  [
+    'the loss of a second NVMe path',
+    severalVolumes('nvme', [
+      ['healthy', 'healthy'],
+      ['healthy', 'failed'],
+    ]),
+    'KKKK',
+  ],
+  [
+    'a failed disk of a second DRBD resource',
+    severalVolumes('drbd', [
+      ['healthy', 'healthy'],
+      ['failed', 'healthy'],
+    ]),
+    'PPPP',
+  ],
+  ['a storage system that has been removed', { ...volume('drbd', []), host: volume('multipath', ['failed']).host ?? {} }, 'PP--'],
+  [
+    'a storage system that cannot be read',
+    { ...volume('drbd', []), host: { redundancy: knownValue([{ system: 'drbd', volumes: unread }]) } },
+    'PPPP',
+  ],
+  [
+    'a storage system that is gone beside an unreadable one',
+    { ...volume('drbd', []), host: { redundancy: knownValue([{ system: 'nvme', volumes: unread }]) } },
+    'PP--',
+  ],
+  ['unreadable storage paths of a node that had none', { host: { redundancy: unread } }, '----'],
+  [
+    'a destroyed monitor',
+    { ...cephWith({ monitors: { inQuorum: ['pve1'], configured: 1 } }), baseline: { cephDaemons: [daemon('mon', 'pve3')] } },
+    'KK--',
+  ],
+  ['a Ceph that is not compared', { observed: { ceph: undefined } }, '----'],
+  ['an unreadable Ceph on a node without daemons', { observed: { ceph: unread }, baseline: { cephDaemons: [] } }, '----'],
+  ['guest disks that only nodes with the update have lost', { ...nfs(false, false), unchangedNodes: [{ name: 'pve2' }] }, 'KKKK'],
+  [
+    'a lost bridge that is still configured',
+    { host: { links: knownValue(['eno1']), configuredLinks: knownValue(['eno1', 'vmbr0']) } },
+    'KKKK',
+  ],
+  ['a lost bridge and an empty configuration', { host: { links: knownValue(['eno1']), configuredLinks: knownValue([]) } }, 'KKKK'],
+  [
+    'a second link to a node that is off',
+    { ...connected(0), baseline: { corosyncLinks: ['link 0 to node 1', 'link 1 to node 2'] } },
+    'KK--',
+  ],
+  [
+    'a second link to a node that is on',
+    { ...connected(0), baseline: { corosyncLinks: ['link 0 to node 1', 'link 1 to node 1'] } },
+    'KKKK',
+  ],
+  ['a node that still runs the new kernel', { observed: { fallback: knownValue(undefined) } }, '----'],
+  ['a return to the old kernel', fellBack, 'PPPP', 'it runs the old kernel again'],
   ['a new kernel error', hang, 'PKPP', 'new kernel errors on pve3: Unit Hang'],
   ['a new kernel error with kernel_errors: warn', { ...hang, ...warn }, 'wwww'],
   ['an accepted kernel error', { ...hang, acceptedKernelErrors: ['Unit Hang'] }, 'aaaa'],
@@ -257,3 +335,68 @@ test('recognises kernel errors in the baseline of an older release', () =>
     judgeByOldBaseline({ kernelErrors: knownValue(['ccp #:#:#.#: failed']) }, true, { kernelErrors: ['ccp #:af:#.#: failed'] }),
     [],
   ));
+
+for (const [change, area, kind, names] of [
+  [service('pveproxy', 'inactive'), 'service', 'unit', ['pveproxy.service']],
+  [failed('new.service'), 'unit', 'unit', ['new.service']],
+  [nfs(false, true), 'storage', 'storage', ['nfs']],
+  [downOsd(false), 'ceph', 'ceph-daemon', ['osd.2']],
+  [pool('DEGRADED', 'sick'), 'pool', 'degraded-pool', ['tank', 'sdb-UNAVAIL']],
+  [{ host: { zfsPools: knownValue(['rpool']) } }, 'pool', 'zfs-pool', ['tank']],
+  [volume('multipath', ['healthy', 'failed']), 'redundancy', 'multipath', ['v.1']],
+  [{ host: { links: knownValue(['eno1']) } }, 'interface', 'interface', ['vmbr0']],
+  [{ host: { clockSynchronised: knownValue(false) } }, 'clock', 'clock', []],
+  [connected(0, 1, 2), 'corosync-link', 'corosync-link', ['link-1-to-node-2']],
+] as const)
+  test(`a problem in the area ${area} is accepted as ${[kind, ...names].join('/')}`, () =>
+    assert.deepEqual(
+      judge('undrain', change).problems.map((problem) => [problem.area, problem.key]),
+      [[area, { kind, names }]],
+    ));
+
+test('a node that is silent or offline has one problem, whatever its corosync links are', () => {
+  assert.deepEqual(judge('same-run', { observed: { host: unread } }).problems, [
+    { area: 'membership', headline: 'it did not say', isUnknown: true },
+  ]);
+  assert.deepEqual(judge('same-run', { ...connected(0, 1), observed: { membership: 'offline' } }).problems, [
+    { area: 'membership', headline: 'pve3 is offline in the cluster' },
+  ]);
+});
+
+test('a return to the old kernel is a problem of the running kernel', () =>
+  assert.deepEqual(judge('later-run', fellBack).problems, [{ area: 'running-kernel', headline: 'it runs the old kernel again' }]));
+
+test('accepts only the kernel errors that were named', () => {
+  const { problems, accepted } = judge('rejoin', {
+    host: { kernelErrors: knownValue(['Oops', 'Unit Hang']) },
+    acceptedKernelErrors: ['Oops'],
+  });
+  assert.deepEqual([problems[0]?.kernelErrors, accepted[0]?.kernelErrors], [['Unit Hang'], ['Oops']]);
+});
+
+test('names the first volume that lacks a path, and counts the others', () => {
+  const oneLost = ['healthy', 'failed'] as const;
+  const first = 'multipath device v0 on pve3 has 1 of 2 working paths (m1: failed)';
+  assert.deepEqual(listHeadlines('rejoin', severalVolumes('multipath', [oneLost])), [first]);
+  assert.deepEqual(listHeadlines('rejoin', severalVolumes('multipath', [oneLost, oneLost, oneLost])), [`${first}, and 2 more`]);
+});
+
+test('names a suspended pool', () =>
+  assert.deepEqual(listHeadlines('rejoin', pool('SUSPENDED', 'sick')), ['pool tank of pve3 is SUSPENDED: sdb UNAVAIL']));
+
+test('warns of a storage that no node reaches', () =>
+  assert.equal(judge('same-run', nfs(false, false)).warnings[0]?.headline, 'storage nfs is not available on any node'));
+
+test('another storage of a node without the update does not excuse a lost one', () => {
+  const storages = knownValue([storage('pve3', 'local'), storage('pve3', 'nfs', { available: false }), storage('pve1', 'local')]);
+  assert.equal(summarize({ observed: { storages } }), 'KKKK');
+});
+
+test("does not take other names for a guest's bridge or VLAN port", () =>
+  assert.deepEqual(listHeadlines('rejoin', { baseline: { links: ['eno1', 'eno1.200', 'vmbr0', 'vmbr0v100', 'vmbr0v7a'] } }), [
+    'network interface eno1.200 on pve3 is no longer up',
+    'network interface vmbr0v7a on pve3 is no longer up',
+  ]));
+
+test('after manual maintenance, a failed unit is dated from the drain', () =>
+  assert.deepEqual(listHeadlines('undrain', failed('new.service')), ['new.service on pve3 has failed since the drain']));

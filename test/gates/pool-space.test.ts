@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { allocatesOnWrite, assessPoolSpace, type PoolFacts, type PoolVerdict } from '../../src/gates/pool-space.ts';
+import {
+  allocatesOnWrite,
+  assessPoolSpace,
+  getSnapshotAllocationBytes,
+  type PoolFacts,
+  type PoolVerdict,
+} from '../../src/gates/pool-space.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { gib, mib } from '../../src/model/text/format.ts';
+import { volume } from '../builders.ts';
 
 const plain = (freeBytes: number): PoolFacts => ({ node: 'pve2', storage: 'tank', usage: knownValue({ freeBytes }) });
 const thin = (metadataPercent: number, health = ''): PoolFacts => ({
@@ -63,4 +70,30 @@ test('ignores the storages whose disks are preallocated', () => {
     plugins.filter((plugin) => !allocatesOnWrite({ plugin })),
     ['lvm', 'iscsi', 'iscsidirect'],
   );
+});
+
+test('a snapshot on thick LVM takes the full size of each attached qcow2 disk there', () => {
+  const qcow2 = (key: string, storage: string, sizeGib: number) =>
+    volume(key, storage, { volume: 'vm-100-disk.qcow2', bytes: sizeGib * gib });
+  const volumes = [
+    qcow2('scsi0', 'san', 1),
+    qcow2('scsi1', 'san', 2),
+    qcow2('scsi2', 'other', 4),
+    qcow2('unused0', 'san', 8),
+    { ...qcow2('mp0', 'san', 16), use: 'bind-mount' as const },
+    volume('scsi3', 'san', { bytes: 32 * gib }),
+    volume('scsi4', 'san', { volume: 'without-size.qcow2' }),
+  ];
+  assert.equal(getSnapshotAllocationBytes({ plugin: 'lvm', storage: 'san' }, volumes), 3 * gib);
+  assert.equal(getSnapshotAllocationBytes({ plugin: 'dir', storage: 'san' }, volumes), 0);
+});
+
+test('a preallocated storage needs room for the snapshot, and for nothing else', () => {
+  const assess = (freeGib: number) => assessPoolSpace([{ ...plain(freeGib * gib), snapshotBytes: 2 * gib }], 50 * gib, gib);
+  assert.deepEqual(assess(2), enough);
+  assert.deepEqual(assess(1), {
+    kind: 'short',
+    why: 'storage tank on pve2 has 1 GiB free, and a snapshot of this guest takes the full size of its disks, 2 GiB',
+    remedy: 'delete old snapshots or unused disks on that storage, enlarge it, or set snapshot: false for this guest',
+  });
 });

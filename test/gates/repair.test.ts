@@ -1,11 +1,11 @@
 /** Asks the preflight checks whether a rollback may reboot pve2, because they are where the assessment takes effect. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assessRepair, isRepairedOutsideCluster } from '../../src/gates/repair.ts';
+import { assessRepair, isRepairedOutsideCluster, lacksOnlyOsdsOfOtherNodes } from '../../src/gates/repair.ts';
 import type { PresentCephFacts } from '../../src/model/cluster/ceph.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { NodeFacts, ZfsPoolFacts } from '../../src/model/cluster/node.ts';
-import { knownValue } from '../../src/model/query-result.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
 import type { Rollback } from '../../src/model/run/rollback.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
@@ -180,4 +180,82 @@ test('a kernel is rejected and pinned despite what forbids only the reboot, but 
     );
   assert.deepEqual(listRefusals(rollback), ['next-boot', 'lock', 'dpkg']);
   assert.deepEqual(listRefusals(ofPackage), ['ceph', 'quorum', 'next-boot', 'lock', 'dpkg']);
+});
+
+function getCeph({ ceph }: ClusterState): PresentCephFacts {
+  assert.ok(ceph.known && ceph.value.kind === 'present');
+  return ceph.value;
+}
+
+const getRemainingCeph = (state: ClusterState) => getCeph(assessRepair(state, 'pve2').remainder);
+
+for (const [title, state, expected] of [
+  ['only another node lacks an OSD', withCeph([4]), true],
+  ['another node lacks an OSD, and its own monitor is down', withCeph([4], monitorsUp('pve1', 'pve3')), true],
+  ['it lacks an OSD too', withCeph([2, 4]), false],
+  ['all OSDs are up', withCeph([]), false],
+  ['another node lacks only its monitor', withCeph([], monitorsUp('pve1', 'pve2')), false],
+] as const)
+  test(`a rollback ${expected ? 'does not wait' : 'waits'} for a clean Ceph if ${title}`, () =>
+    assert.equal(lacksOnlyOsdsOfOtherNodes(getCeph(state), 'pve2'), expected));
+
+test('no OSDs are lacking without Ceph', () => assert.equal(lacksOnlyOsdsOfOtherNodes({ kind: 'absent' }, 'pve2'), false));
+
+const allCodes = ['MON_DOWN', 'OSD_DOWN', 'OSD_HOST_DOWN', 'PG_DEGRADED'];
+const withoutOwnMonitor = { monitors: { inQuorum: ['pve1', 'pve3'], configured: 3 }, checks: allCodes };
+
+for (const [title, state, codes] of [
+  ['nothing is lost', withCeph([], { checks: allCodes }), allCodes],
+  ['its OSDs and its monitor are down', withCeph([2, 3], withoutOwnMonitor), []],
+  ['only its monitor is down', withCeph([], withoutOwnMonitor), ['OSD_DOWN', 'OSD_HOST_DOWN', 'PG_DEGRADED']],
+  ['Ceph reports a code as an error', withCeph([2, 3], { ...withoutOwnMonitor, errors: ['PG_DEGRADED'] }), ['PG_DEGRADED']],
+] as const)
+  test(`keeps the health codes that the node does not explain if ${title}`, () => assert.deepEqual(getRemainingCeph(state).checks, codes));
+
+test('treats a lost OSD as out, and keeps the others', () => {
+  const { osdsByHost, osdStates = [] } = getRemainingCeph(withCeph([2]));
+  assert.deepEqual(osdsByHost, { pve1: [0, 1], pve2: [3], pve3: [4, 5] });
+  assert.deepEqual(osdStates[2], { id: 2, isUp: false, isIn: false });
+});
+
+test('a monitor named like an OSD is not taken for it', () => {
+  const daemons = [
+    { type: 'mon', id: '2', host: 'pve2' },
+    { type: 'osd', id: '3', host: 'pve2' },
+  ] as const;
+  assert.deepEqual(getRemainingCeph(withCeph([], { daemons })).osdsByHost['pve2'], [2, 3]);
+  assert.deepEqual(assessRepair(withCeph([2], { daemons }, [2]), 'pve2').lostCephDaemons, [daemons[0]]);
+});
+
+test('a retired OSD elsewhere does not hide a lost one', () =>
+  assert.deepEqual(assessRepair(withCeph([2, 4], {}, [4]), 'pve2').lostCephDaemons, [{ type: 'osd', id: '2', host: 'pve2' }]));
+
+test('copes with a Ceph that has reported neither its monitors nor its OSDs', () => {
+  const { monitors: _monitors, osdStates: _osdStates, ...ceph } = getCeph(withCeph([], { checks: ['MON_DOWN'], osdsByHost: {} }));
+  const { checks, osdStates, osdsByHost } = getRemainingCeph(clusterState({ ceph: knownValue(ceph) }));
+  assert.deepEqual({ checks, osdStates, osdsByHost }, { checks: ['MON_DOWN'], osdStates: [], osdsByHost: { pve2: [] } });
+});
+
+test('leaves the cluster as it is if the node has lost nothing, or does not exist', () => {
+  const state = clusterState({ ceph: unknownValue('timeout') });
+  for (const name of ['pve2', 'pve9'])
+    assert.deepEqual(assessRepair(state, name), { isOutsideCluster: false, lostCephDaemons: [], degradedPools: [], remainder: state });
+});
+
+test("leaves another node's ZFS problem alone", () => {
+  const sick = node('pve3', { facts: { zfs: knownValue({ kind: 'unhealthy', text: 'odd' }) } });
+  const state = withPools(['DEGRADED', 'sick']);
+  assert.deepEqual(assessRepair({ ...state, nodes: [...state.nodes.slice(0, 2), sick] }, 'pve2').remainder.nodes[2], sick);
+});
+
+test('a local node without contact to the cluster is outside it, and cannot tell that of another node', () => {
+  const state = withNodes(outside);
+  const cutOff = { ...state, membership: { ...cluster(quorum(state.nodes)), noContactReason: 'pmxcfs is down' } };
+  assert.deepEqual([assessRepair(cutOff, 'pve1').isOutsideCluster, assessRepair(cutOff, 'pve2').isOutsideCluster], [true, false]);
+});
+
+test('the only node is never outside the cluster', () => {
+  const nodes = [node('pve1', { facts: { services: knownValue({ corosync: 'failed' }) } })];
+  assert.equal(assessRepair(standaloneNodeState({ nodes }), 'pve1').isOutsideCluster, false);
+  assert.equal(assessRepair(clusterState({ nodes: [node('pve1')] }), 'pve1').isOutsideCluster, false);
 });

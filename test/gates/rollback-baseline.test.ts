@@ -63,3 +63,11 @@ test('demands all earlier storages and links of a node outside the cluster, whos
   assert.deepEqual(storages, ['added', 'local', 'removed', 'san']);
   assert.deepEqual(corosyncLinks, ['link 1 to node 1']);
 });
+
+test('demands no particular storage if the storages cannot be read', () =>
+  assert.deepEqual(build({ area: 'storage', isUnknown: true }).storages, ['added', 'local']));
+
+test('knows only the present errors if the old baseline has none', () => {
+  const { kernelErrors: _errors, ...older } = before;
+  assert.deepEqual(buildRollbackBaseline(now, older, { problems: [], warnings: [], accepted: [] }).kernelErrors, ['new']);
+});

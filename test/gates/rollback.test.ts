@@ -25,6 +25,7 @@ for (const ms of [0, 120_000, 1_800_000])
 const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisionInput>, reason: RollbackRefusal])[] = [
   ['with snapshot: keep', { setting: 'keep' }, 'not-enabled'],
   ['with snapshot: false', { setting: false }, 'not-enabled'],
+  ['of a guest whose update command no check can judge', { lacksChecks: true }, 'no-checks'],
   ['of an HA guest', { isHaManaged: true }, 'ha-managed'],
   ['to the snapshot of an earlier run', { isSnapshotOfThisRun: false }, 'foreign-snapshot'],
   ['for a failure that the upgrade did not cause', { isCausedByUpgrade: false }, 'other-cause'],
@@ -60,3 +61,6 @@ test('blames the upgrade for a failed start only in a container whose node has n
   assert.equal(isStartFailureCausedByUpgrade({ ...container, namesHostProblem: true }), false);
   assert.equal(isStartFailureCausedByUpgrade({ ...container, areStoragesActive: false }), false);
 });
+
+test('allows a rollback with snapshot: if-possible', () =>
+  assert.deepEqual(decideRollback({ ...prompt, setting: 'if-possible', lacksChecks: false }), { allowed: true }));

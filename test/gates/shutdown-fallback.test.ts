@@ -84,3 +84,49 @@ test('shuts a guest down with the storage server on its own node, and moves one 
     'live-migration',
   ]);
 });
+
+const listReasons = (cluster: ClusterState, plan?: Plan, settings = fallback) =>
+  withShutdownFallbacks(cluster, settings, plan).shutdownFallbacks;
+
+test('gives a reason only for the selected guests that are shut down', () => {
+  const lab = { ...onLocalDisk, tags: ['lab'] };
+  const cluster = withGuests(
+    guest(101, lab),
+    guest(102, onLocalDisk),
+    guest(103, { ...lab, template: true }),
+    guest(104, { tags: ['lab'] }),
+  );
+  const settings = config({ guests: { policy: { 'tag:lab': 'migrate-or-shutdown' } } });
+  assert.deepEqual(listReasons(cluster, undefined, settings), { 101: 'local disks on local-lvm without a replica' });
+});
+
+test('adds nothing if no guest has the policy, and drops the reasons from an earlier configuration', () => {
+  assert.equal(listReasons(withGuests(guest(101)), undefined, config()), undefined);
+  assert.deepEqual(listReasons({ ...withGuests(guest(101)), shutdownFallbacks: { 101: 'stale' } }, undefined, config()), {});
+});
+
+test('only a planned stop counts as a planned shutdown', () => {
+  const disrupts = [
+    { vmid: 101, title: 'vm 101', effect: 'stop' },
+    { vmid: 102, title: 'vm 102', effect: 'restart' },
+  ] as const;
+  assert.deepEqual(listReasons(withGuests(guest(101), guest(102)), buildPlan({ disrupts })), { 101: 'the plan shuts it down' });
+});
+
+test('a move that was planned under another policy does not hold', () => {
+  const cluster = clusterState({ guests: [guest(101)], storages: [storage('pve1', 'nfs')] });
+  assert.deepEqual(listMethods(cluster, buildPlan({ guests: [{ vmid: 101, title: 'vm 101', method: 'live-migration' }] })), ['shutdown']);
+});
+
+test('shuts a guest down whose own node serves its storage, unless the plan moves it', () => {
+  const cluster = {
+    ...withGuests(guest(101)),
+    storageServers: { nfs: '192.0.2.11' },
+    serverLocations: [{ server: '192.0.2.11', addresses: ['192.0.2.11'], node: 'pve1' }],
+  };
+  assert.deepEqual(listReasons(cluster), { 101: 'it needs storage through pve1, which goes down' });
+  assert.deepEqual(listReasons(cluster, buildPlan({ guests: [moves] })), {});
+});
+
+test('a configuration without guest settings has no fallbacks', () =>
+  assert.equal(withShutdownFallbacks(withGuests(guest(101)), { nodes: config().nodes }).shutdownFallbacks, undefined));

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listStoragesPossiblyServed } from '../../src/gates/unidentified-storages.ts';
+import {
+  describeUnidentifiedStorage,
+  listStoragesPossiblyServed,
+  suggestNamingStorageServer,
+} from '../../src/gates/unidentified-storages.ts';
 import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { clusterState, config, guest, storage, volume } from '../builders.ts';
@@ -33,3 +37,21 @@ for (const [title, machine, guests, expected] of [
   test(title, () => assert.deepEqual(list(machine, guests), expected));
 
 test('a storage that is not shared has no server', () => assert.deepEqual(list({ vmid: 110 }, [consumer, other], false), []));
+
+const withTank = (shared: boolean, ...guests: readonly GuestFacts[]) => ({
+  ...clusterState({ guests, storages: [storage('pve1', 'nfs'), storage('pve1', 'tank', { shared })] }),
+  unknownStorageTypes: { tank: 'vendor' },
+});
+const tank = { storage: 'tank', type: 'vendor', consumers: [consumer] };
+
+test('lists a storage that is shared itself, has consumers, and that any one of the machines may serve', () => {
+  const machines = [{ node: 'pve1' }, { vmid: 110 }];
+  assert.deepEqual(listStoragesPossiblyServed(machines, withTank(true, consumer), settings), [tank]);
+  assert.deepEqual(listStoragesPossiblyServed(machines, withTank(false, consumer), settings), []);
+  assert.deepEqual(listStoragesPossiblyServed(machines, withTank(true, other), settings), []);
+});
+
+test('names the consumers, and the setting that identifies the server', () => {
+  assert.equal(describeUnidentifiedStorage(tank), 'storage tank of the unknown type vendor, which has the disks of vm 101');
+  assert.match(suggestNamingStorageServer(tank), /^name its server with storage_servers: \{ tank: ADDRESS \}/);
+});

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listWatchedNodes } from '../../src/gates/watched-nodes.ts';
+import { judgeNodeByRecord, listWatchedNodes, observeNodeInCluster } from '../../src/gates/watched-nodes.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
 import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
-import { clusterState, config, emptyPackageSet, node } from '../builders.ts';
+import { clusterState, config, emptyPackageSet, node, standaloneNodeState, storage } from '../builders.ts';
 
 const [old, current, later] = ['6.14.11-4-pve', '6.17.4-2-pve', '6.17.9-1-pve'];
 const baseline = { bootId: 'a', failedUnits: [], activeServices: ['pveproxy'], storages: [] };
@@ -34,6 +34,10 @@ function build({ record, facts, pve3, pve1 = kernel(old), state }: Situation): C
 }
 
 const healthy = { services: knownValue({ pveproxy: 'active' }) };
+const withKernelError = {
+  record: { baseline: { ...baseline, kernelErrors: [] } },
+  facts: { ...healthy, kernelErrors: knownValue(['Oops']) },
+};
 const lock = knownValue({ node: 'pve1', run: 'first', bootId: 'a', sinceMs: 0 });
 
 const table: readonly (readonly [string, Situation, (readonly string[])?])[] = [
@@ -57,6 +61,20 @@ const table: readonly (readonly [string, Situation, (readonly string[])?])[] = [
   ['a problem that its run has accepted', { record: { acceptedIds: ['pve3/unit/pveproxy.service'] } }, []],
   ['a stopped service in a later run', { facts: { services: knownValue({ pveproxy: 'inactive' }) }, run: 'second' }, []],
   ['a stopped service in the same run', { facts: { services: knownValue({ pveproxy: 'inactive' }) }, run: 'first' }, ['service']],
+  ['a node that an earlier run has left unverified', { record: { stage: 'rebooting', run: 'earlier' }, state: { lock } }, ['service']],
+  ['a node that is offline in the cluster', { facts: healthy, pve3: { online: false } }, ['membership']],
+  ['a kernel that only its own silent node may lack', { pve1: kernel(current), pve3: { host: silent } }],
+  ['kernel errors right after a boot', { ...withKernelError, facts: { ...withKernelError.facts, uptimeS: knownValue(9) } }, ['kernel-log']],
+  ['a silent node with a record of 0.5.0', { record: { baseline: undefined }, pve3: { host: silent } }, ['unknown membership']],
+  [
+    'a lost time server in the same run',
+    {
+      record: { baseline: { ...baseline, clockSynchronised: true } },
+      facts: { ...healthy, clockSynchronised: knownValue(false) },
+      run: 'first',
+    },
+    [],
+  ],
   ['a record of 0.5.0', { record: { baseline: undefined }, facts: { zfs: unknownValue('timeout') } }, []],
   [
     'crashes with a record of 0.5.0, right after the last one',
@@ -122,3 +140,47 @@ for (const [title, situation, expected] of findings)
         .map(({ check, severity, headline, evidence }) => `${check} ${severity}: ${headline} | ${evidence}`),
       expected,
     ));
+
+const judge = (situation: Situation) => listWatchedNodes(build(situation), config())[0]?.verdict;
+
+test('says that a node may still be rebooting', () =>
+  assert.equal(
+    judge({ facts: { uptimeS: knownValue(9) } })?.problems[0]?.headline,
+    'pveproxy on pve3 is failed (pve3 may still be rebooting)',
+  ));
+
+test('a record of 0.5.0 warns of a crash, but not of a unit that may have failed before', () => {
+  const state = { bootFindings: { pve3: { unexplained: [crash] } } };
+  assert.deepEqual(judge({ record: { baseline: undefined }, facts: { failedUnits: knownValue(['old.service']) }, state }), {
+    problems: [],
+    warnings: [{ area: 'boot', headline: 'it has gone down once without a shutdown, last in boot b' }],
+    accepted: [],
+  });
+});
+
+test('a record without a run is judged as in a later run', () => {
+  const stopped = node('pve3', { facts: { services: knownValue({ pveproxy: 'inactive' }) } });
+  assert.deepEqual(judgeNodeByRecord(stopped, { kernel: current, baseline }, clusterState(), config()).problems, []);
+});
+
+for (const [title, pve1, isExcused] of [
+  ['an online node with the old kernel', node('pve1', { facts: { kernel: kernel(old) } }), true],
+  ['an offline node', node('pve1', { facts: { kernel: kernel(old) }, online: false }), false],
+  ['a node with the same kernel', node('pve1', { facts: { kernel: kernel(current) } }), false],
+  ['a node whose kernel is unknown', node('pve1', { facts: { kernel: unknownValue('timeout') } }), false],
+] as const)
+  test(`a storage that ${title} has lost too ${isExcused ? 'is only a warning' : 'is a problem'}`, () => {
+    const pve3 = node('pve3', { facts: { ...healthy, kernel: kernel(current) } });
+    const cluster = clusterState({
+      nodes: [pve1, pve3],
+      storages: ['pve1', 'pve3'].map((name) => storage(name, 'nfs', { available: false })),
+    });
+    const { problems, warnings } = judgeNodeByRecord(pve3, { ...stored, baseline: { ...baseline, storages: ['nfs'] } }, cluster, config());
+    assert.deepEqual([problems.length, warnings.length], isExcused ? [0, 1] : [1, 0]);
+  });
+
+test('tells a member of the cluster from an offline and a standalone node', () => {
+  assert.equal(observeNodeInCluster(node('pve1'), clusterState()).membership, 'member');
+  assert.equal(observeNodeInCluster(node('pve1', { online: false }), clusterState()).membership, 'offline');
+  assert.equal(observeNodeInCluster(node('pve1'), standaloneNodeState()).membership, 'standalone');
+});

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createArgvMask, createShellCodeMask } from '../../src/model/secrets/echoed-arguments.ts';
 import { maskOldDocument } from '../../src/model/secrets/old-documents.ts';
-import { describeArgv, describeShellCode, describeUrl } from '../../src/model/secrets/public-form.ts';
+import { describeArgv, describeShellCode, describeUrl, isShortened } from '../../src/model/secrets/public-form.ts';
 import { GrowingRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
 
 const hash = '0123456789abcdef';
@@ -14,6 +14,7 @@ for (const [code, program] of [
   ['KEY=hidden update', 'update'],
   [`A='hidden word' B="hidden word" C= update`, 'update'],
   ['KEY=hidden\nupdate', 'update'],
+  ['KEY=hidden;  update', 'update'],
   ['KEY=hidden', 'sh'],
   ['KEY=$(echo hidden word) update', 'sh'],
   ['KEY=`echo hidden word` update', 'sh'],
@@ -91,4 +92,14 @@ test('leaves the messages of this release as they are', () => {
     'http://:80/health?… sha256:01234567 does not respond',
   ])
     assert.equal(maskEvidence(evidence), evidence);
+});
+
+test('identifies the arguments of a program by their hash', () =>
+  assert.equal(describeArgv(['drain', 'hidden']), 'drain … sha256:4c2dd620'));
+
+test('a path with an equals sign is a program', () => assert.match(describeArgv(['/opt/v=2/drain']), /^'?\/opt\/v=2\/drain'?$/));
+
+test('only a text that ends in a hash counts as shortened', () => {
+  assert.equal(isShortened('https://app/a?… sha256:01234567'), true);
+  assert.equal(isShortened('https://app/a?… sha256:01234567&key=hidden'), false);
 });

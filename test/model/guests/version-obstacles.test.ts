@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getNodeOrThrow, type ClusterState } from '../../../src/model/cluster/cluster-state.ts';
-import { describeStayOnNewerVersion, findVersionObstacles } from '../../../src/model/guests/version-obstacles.ts';
+import {
+  describeStayOnNewerVersion,
+  findVersionObstacles,
+  isDowngradedBelowUids,
+  isOneWayTarget,
+} from '../../../src/model/guests/version-obstacles.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../src/model/query-result.ts';
 import { clusterState, guest, node } from '../../builders.ts';
@@ -48,3 +53,50 @@ test('a target counts as upgraded only if its turn comes first', () => {
   assert.equal(findVersionObstacles(withUid, 'pve2', { ...cluster, plannedTurns: [target, source] }).length, 0);
   assert.equal(findVersionObstacles(withUid, 'pve2', { ...cluster, plannedTurns: [source, target] }).length, 1);
 });
+
+test('a configured machine version must exist on the target, unless its QEMU is unknown', () => {
+  const pinned = guest(101, { configFacts: { machine: 'pc-q35-10.2' } });
+  assert.deepEqual(findVersionObstacles(pinned, 'pve2', buildCluster('9.3.1', '10.1.2-4')), [
+    'its machine version is pc-q35-10.2, but that node only has QEMU 10.1.2-4',
+  ]);
+  assert.deepEqual(findVersionObstacles(pinned, 'pve2', buildCluster('9.3.1', '')), []);
+});
+
+test('a container has no running machine version', () =>
+  assert.deepEqual(
+    findVersionObstacles(guest(101, { kind: 'lxc' }), 'pve2', buildCluster('9.3.1', '10.1.2-4', unknownValue('timeout'))),
+    [],
+  ));
+
+test('names every version that keeps a guest from returning', () => {
+  const cluster = buildCluster('9.2.32', '10.1.2-4', knownValue('pc-q35-10.2+pve0'));
+  assert.equal(
+    describeStayOnNewerVersion(withUid, getNodeOrThrow(cluster, 'pve2'), cluster),
+    'it cannot migrate back to pve2: it was started as pc-q35-10.2+pve0, but that node only has QEMU 10.1.2-4; ' +
+      'it has a uid, which needs pve-manager 9.2.33, but that node only has 9.2.32',
+  );
+});
+
+test('an unread machine version does not hide that a uid keeps a guest from returning', () => {
+  const cluster = buildCluster('9.2.32', '10.1.2-4', unknownValue('timeout'));
+  assert.equal(
+    describeStayOnNewerVersion(withUid, getNodeOrThrow(cluster, 'pve2'), cluster),
+    'it cannot migrate back to pve2: it has a uid, which needs pve-manager 9.2.33, but that node only has 9.2.32',
+  );
+});
+
+for (const [from, to, manualNode, isDowngraded, isOneWay] of [
+  ['9.3.1', '9.2.32', undefined, true, true],
+  ['9.3.1', '9.2.33', undefined, false, false],
+  ['9.2.11', '9.2.32', undefined, false, true],
+  ['9.2.11', '9.3.1', undefined, false, false],
+  ['9.2.11', '9.3.1', 'pve2', false, true],
+] as const)
+  test(`predicts the uid support of a node that ${manualNode === undefined ? 'goes' : 'is only drained, and does not go'} from ${from} to ${to}`, () => {
+    const pending = knownValue({ ...emptyPackageSet, changes: [{ name: 'pve-manager', from, to, origin: 'Proxmox' }] });
+    const home = node('pve2', { facts: { versions: knownValue({ 'pve-manager': from }), pending } });
+    const cluster = clusterState({ nodes: [withVersions('pve1', '9.3.1', '11.1.3-1'), home, withVersions('pve3', '9.2.11', '11.1.3-1')] });
+    assert.equal(isDowngradedBelowUids('pve2', cluster, { manualNode }), isDowngraded);
+    assert.equal(isOneWayTarget('pve1', 'pve2', cluster, { manualNode }), isOneWay);
+    assert.equal(isOneWayTarget('pve3', 'pve2', cluster, { manualNode }), false);
+  });

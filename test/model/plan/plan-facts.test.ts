@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  describePlanDifferences,
-  referenceMatchesPlan,
-  diffPlans,
   computePlanDigest,
+  describePlanDifferences,
+  diffPlans,
   limitPlanToReference,
+  listChangedPlanDetails,
+  referenceMatchesPlan,
 } from '../../../src/model/plan/plan-facts.ts';
 import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
 import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
@@ -474,3 +475,41 @@ test('a reference matches a plan with other possible restarts, but allows only i
   assert.deepEqual(limitPlanToReference({ digest: computePlanDigest(mayRestart) }, mayRestart), mayRestart);
   assert.deepEqual(limitPlanToReference(undefined, mayRestart), quiet);
 });
+
+const updateApp = { ...buildMachineStep('guests:update-app'), updateCommand: { sha256: 'aa', summary: 'update' } };
+
+test('lists and hashes a schedule, what a rollback undoes, a drain of the HA guests, a backup and an update by command', () => {
+  const backup = { ...buildMachineStep('guests:vzdump'), backup: { storage: 'usb', leftOut: ['mp0'] } };
+  const plan = buildTestPlan({
+    schedule: { name: 'nightly', upgrade: 'security', reboot: 'never' },
+    replaces: { run: 'first', undoes: [{ id: 'noout:pve2', description: 'noout on pve2' }] },
+    nodePlans: [buildTestNodePlan({ steps: [buildNodeStep('drain', { onlyHa: true })], set: buildPackageSet({ changes: [] }) })],
+    machines: [buildTestMachinePlan({ steps: [backup, { ...updateApp, isCommandOnly: true }] })],
+  });
+  assert.deepEqual(describe(emptyPlan, plan).slice(2), [
+    'new: schedule: nightly (upgrade: security, reboot: never)',
+    'new: unfinished run: undoes: noout on pve2',
+    'new: pve2: steps: drain',
+    'new: pve2: only its HA guests leave before the upgrade',
+    'new: ct 201 (dns): steps: vzdump, update-app',
+    'new: ct 201 (dns): backup to usb first, unless it has a recent one there; not in the backup: mp0',
+    'new: ct 201 (dns): runs the update command update',
+    'new: ct 201 (dns): is updated only by that command',
+  ]);
+  assert.equal(computePlanDigest(plan), '520d1e6cedb5');
+});
+
+for (const [what, before, after] of [
+  ['is currently set to boot kernel 6.17.2-1-pve', withReboot({}), withReboot({ expectedKernel: '6.17.2-1-pve' })],
+  ['firmware from 7.1 to 7.3', firmware, withMachine(devicePlan({ version: '7.3', installedVersion: '7.1' }))],
+  [
+    'is updated only by that command',
+    withMachine(buildTestMachinePlan({ steps: [updateApp] })),
+    withMachine(buildTestMachinePlan({ steps: [{ ...updateApp, isCommandOnly: true }] })),
+  ],
+] as const)
+  test(`counts "${what}" as a changed detail`, () =>
+    assert.deepEqual(
+      listChangedPlanDetails(before, after, false).map((difference) => [difference.change, difference.what]),
+      [['new', what]],
+    ));
