@@ -213,7 +213,9 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     }
     case 'node.done': {
       const away = state.temporaryChanges.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
-      const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
+      const result = getFinalMachineResult(event, state);
+      const remaining = result.remaining.map((note) => replaceLeadingName(note, event.node));
+      const text = `${event.node}: ${formatMachineResult({ ...result, remaining })}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
     case 'warned':
@@ -284,6 +286,11 @@ function describeWave(
   if (wave === 'restart-ceph') return info(`Ceph daemons to restart: ${listPlannedCephRestarts(steps).map(formatCephDaemon).join(', ')}`);
   if (failed !== undefined) return warning(`${name}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
   return info(`${name}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back' && wave !== 'handover', formatKind)}`);
+}
+
+/** A machine's line already begins with its name. */
+function replaceLeadingName(note: string, name: string): string {
+  return note.startsWith(`${name} `) ? `it${note.slice(name.length)}` : note;
 }
 
 /** Remaining work is stored as `NAME: TEXT`, and the text may begin with that name too. */

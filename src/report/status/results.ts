@@ -74,10 +74,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
 
 /** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
-  // Every view puts the machine's name in front of the result.
-  const remaining = listRemainingMachineWork(done).map((text) =>
-    text.startsWith(`${done.node} `) ? `it${text.slice(done.node.length)}` : text,
-  );
+  const remaining = listRemainingMachineWork(done);
   const outcome = getTurnOutcome(done, state);
   const label = machineOutcomeLabels[outcome];
   if (wasReturnedToService(done, state)) return { label, what: 'back in service', remaining };
