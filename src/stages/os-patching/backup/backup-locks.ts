@@ -19,7 +19,7 @@ import { hasLostRaceForNode } from '../clients/vzdump.ts';
 import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../rollback/snapshot-repair.ts';
 import { formatDeleteSnapshotCommand } from '../rollback/snapshot-steps.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../steps/define-step.ts';
-import { isGuestStopped, readGuestJob } from '../steps/guest-jobs.ts';
+import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../steps/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */
@@ -100,11 +100,16 @@ export async function removeBackupLeftovers(
     await context.record({ type: 'warned', subject: step.node, headline: 'its backup has left its temporary snapshot', advice });
     return undefined;
   };
-  if ((await readLeftovers()) === undefined) return undefined;
+  const isRepairing = { yes: false, evidence: `${node} is cleaning up after the backup` } as const;
+  const [found, lastRepair] = await Promise.all([readLeftovers(), peekGuestJob(step, context)]);
+  if (found === undefined) {
+    // The job that has removed the leftovers still has its unit.
+    await removeFinishedGuestJob(lastRepair);
+    return lastRepair.job.kind === 'working' ? isRepairing : undefined;
+  }
   const task = await findCompetingTask(node, guest.vmid, context);
   if (task !== undefined) return { yes: false, evidence: `task ${task.type} is running on ${task.node}, and may be using the guest` };
   const tool = await readGuestJob(step, context);
-  const isRepairing = { yes: false, evidence: `${node} is cleaning up after the backup` } as const;
   if (tool.job.kind === 'working') return isRepairing;
   // They are read again, because they may have belonged to a task that has just ended.
   switch (await readLeftovers()) {

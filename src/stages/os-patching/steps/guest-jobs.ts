@@ -74,11 +74,20 @@ export async function readDependenciesOfRunningGuest(
 }
 
 export async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
+  const tool = await peekGuestJob(step, context);
+  await removeFinishedGuestJob(tool);
+  return tool;
+}
+
+/** Unlike `readGuestJob`, this keeps the unit of a finished job. */
+export async function peekGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobTargetAndState> {
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
-  const job = await readSystemdJobState(hostShell, unit);
+  return { hostShell, guest, unit, job: await readSystemdJobState(hostShell, unit) };
+}
+
+export async function removeFinishedGuestJob({ hostShell, unit, job }: GuestJobTargetAndState): Promise<void> {
   if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
-  return { hostShell, guest, unit, job };
 }
 
 export async function isGuestStopped(hostShell: HostShell, guest: GuestRef): Promise<boolean> {
