@@ -97,10 +97,9 @@ async function verifyNothingStartsWhileNodeIsLost({ cluster }: ClusterFixture): 
   const run = await captureAsOperator(cluster, 'proxroll run --yes', 'pve3');
   return [
     ...Object.entries({ check, run }).map(([command, { exitCode, stdout }]) =>
-      createVerdict(`proxroll ${command} on pve3 is blocked, and names the lost node and its job on pve2`, [
+      createVerdict(`proxroll ${command} on pve3 is blocked, and names the lost node`, [
         ...(exitCode === 3 ? [] : [`exit code ${exitCode}`]),
         ...findMissingText(stdout, /pve1 is offline/),
-        ...findMissingText(stdout, /left systemd units on pve2/),
       ]),
     ),
     createVerdict('pve3 has not inherited the hold of pve1', check.stdout.match(/pve3 is on hold/g) ?? []),

@@ -89,8 +89,8 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
   const pve = getHostPveMajor(facts, codename);
   if (codename !== undefined && codename !== (pve === 8 ? 'bookworm' : 'trixie'))
     missing(`${name}: Debian ${codename}; the simulation uses ${pve === 8 ? 'bookworm' : 'trixie'}`);
-  if (facts.ourUnits.known && facts.ourUnits.value.length > 0)
-    missing(`${name}: systemd units left by an earlier run (${facts.ourUnits.value.join(', ')})`);
+  const activeUnits = facts.ourUnits.known ? facts.ourUnits.value.filter((unit) => facts.finishedUnits?.includes(unit) !== true) : [];
+  if (activeUnits.length > 0) missing(`${name}: systemd units left by an earlier run (${activeUnits.join(', ')})`);
   const failed = fact(facts.failedUnits, 'which units have failed') ?? [];
   if (kernel !== undefined && !kernel.installed.includes(kernel.running))
     missing(`${name}: the fact that its running kernel ${kernel.running} is no longer installed`);

@@ -221,13 +221,23 @@ export async function resetFailedUnit(hostShell: HostShell, unit: string): Promi
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotCliOption(unit)));
 }
 
-/** Lists proxroll's transient systemd units, sorted by name. The `.timer` suffix is kept, and the `.service` suffix is removed. */
-export const proxrollUnitsQuery: Query<readonly string[]> = textQuery(
+export interface ProxrollUnit {
+  /** The `.timer` suffix is kept, and the `.service` suffix is removed. */
+  readonly name: string;
+  /** True only for a service whose job has exited or failed. A timer, or a unit in any other state, may still do something. */
+  readonly hasFinished: boolean;
+}
+
+/** Lists proxroll's transient systemd units, sorted by name. */
+export const proxrollUnitsQuery: Query<readonly ProxrollUnit[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--all', '--plain', '--no-legend', '--no-pager', 'proxroll-*'),
   (text) =>
-    parseUnitNames(text)
-      .filter((name) => proxrollUnitPattern.test(name))
-      .map((name) => name.replace(/\.service$/, '')),
+    parseUnitRows(text)
+      .filter(({ name }) => proxrollUnitPattern.test(name))
+      .map(({ name, state }) => ({
+        name: name.replace(/\.service$/, ''),
+        hasFinished: name.endsWith('.service') && (state === 'active exited' || state === 'failed failed'),
+      })),
 );
 
 const systemStates = /^(initializing|starting|running|degraded|maintenance|stopping)$/;
@@ -269,7 +279,7 @@ export const runsSystemdQuery: Query<boolean> = rawQuery(
 /** Lists the failed systemd units, sorted by name and including proxroll's own. */
 export const failedUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager'),
-  parseUnitNames,
+  (text) => parseUnitRows(text).map(({ name }) => name),
 );
 
 /** The systemd services that a Proxmox VE node needs. On a standalone node, corosync is inactive. */
@@ -323,18 +333,21 @@ export async function scheduleReboot(hostShell: HostShell, run: string, method?:
   await runCommandOrThrow(hostShell, rebootCommand(run, method));
 }
 
-/** Extracts the unit names from `systemctl list-units`. Some systemd versions print a bullet before the name of a failed unit. */
-function parseUnitNames(text: string): readonly string[] {
+/**
+ * Parses the rows `UNIT LOAD ACTIVE SUB DESCRIPTION` of `systemctl list-units`, and sorts them by name. Some systemd versions print a
+ * bullet before the name of a failed unit.
+ */
+function parseUnitRows(text: string): readonly { readonly name: string; readonly state: string }[] {
   return nonEmptyLines(text)
-    .flatMap(
-      (line) =>
-        line
-          .trim()
-          .split(/\s+/, 2)
-          .find((word) => /\.\w+$/.test(word)) ?? [],
-    )
-    .sort();
+    .flatMap((line) => {
+      const words = line.trim().split(/\s+/, 5);
+      const [name = '', , active = '', sub = ''] = unitSuffix.test(words[0] ?? '') ? words : words.slice(1);
+      return unitSuffix.test(name) ? [{ name, state: `${active} ${sub}` }] : [];
+    })
+    .sort((first, second) => Number(first.name > second.name) - Number(first.name < second.name));
 }
+
+const unitSuffix = /\.\w+$/;
 
 /** Returns whether the unit existed. */
 async function runUnlessAbsent(hostShell: HostShell, command: ShellCommand): Promise<boolean> {

@@ -141,7 +141,7 @@ function planRevertStepsAtHandover(rollback: Rollback, { runtime, state }: RunCo
   return [...steps, ...waits].map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
 }
 
-/** Removes this run's finished transient systemd units, which would block the next run. Units that are still running are kept. */
+/** Removes this run's finished transient systemd units. Units that are still running are kept. */
 async function removeFinishedUnits(context: RunContext): Promise<void> {
   const { run } = context.state();
   for (const { name: node } of context.getClusterState().nodes.filter((candidate) => candidate.host.answered)) {
@@ -160,7 +160,7 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
 
 async function removeFinishedUnitsOf(node: string, context: RunContext): Promise<void> {
   const shell = getHostShell(context, node);
-  for (const unit of (await runQuery(shell, proxrollUnitsQuery)).filter((name) => name.includes(context.state().run))) {
+  for (const { name: unit } of (await runQuery(shell, proxrollUnitsQuery)).filter(({ name }) => name.includes(context.state().run))) {
     const { kind } = await runQuery(shell, unitStateQuery(unit));
     if (kind === 'succeeded') await stopUnit(shell, unit);
     if (kind === 'failed') await resetFailedUnit(shell, unit);

@@ -119,6 +119,8 @@ export interface HostFacts {
   readonly kernelErrors: QueryResult<readonly string[]>;
   /** The names of the transient `proxroll-…` units on the node. */
   readonly ourUnits: QueryResult<readonly string[]>;
+  /** The units of `ourUnits` whose job has exited or failed. It is missing if there are none. */
+  readonly finishedUnits?: readonly string[];
   readonly hold: QueryResult<HoldFileContents | 'none'>;
   /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;

@@ -118,11 +118,28 @@ test('distinguishes transient proxroll units from installed ones', () => {
     '',
   ].join('\n');
   assert.deepEqual(parsed(proxrollUnitsQuery, text), [
-    `proxroll-guest-101-${run}-2`,
-    `proxroll-reboot-${run}.timer`,
-    `proxroll-upgrade-${run}`,
+    { name: `proxroll-guest-101-${run}-2`, hasFinished: true },
+    { name: `proxroll-reboot-${run}.timer`, hasFinished: false },
+    { name: `proxroll-upgrade-${run}`, hasFinished: true },
   ]);
 });
+
+for (const row of [
+  'service loaded active running /usr/bin/echo active exited',
+  'service loaded activating start /usr/bin/apt-get',
+  'service loaded deactivating stop-sigterm /usr/bin/apt-get',
+  'service loaded inactive dead /usr/bin/systemctl reboot',
+  'service loaded maintenance cleaning /usr/bin/apt-get',
+  'service loaded active',
+  'timer loaded failed failed /usr/bin/systemctl reboot',
+])
+  test(`does not take a unit for finished that is listed as: ${row}`, () => {
+    const units = parsed(proxrollUnitsQuery, `proxroll-upgrade-${run}.${row}\n`);
+    assert.deepEqual(
+      units.map(({ hasFinished }) => hasFinished),
+      [false],
+    );
+  });
 
 test('lists failed units by name, or returns an empty list', () => {
   assert.deepEqual(

@@ -181,9 +181,11 @@ async function observeFacts(
     upFor,
     redundancySystems,
     competingServices,
+    ourUnits,
     ...facts
   } = rest;
   const uptimeS = mapQueryResult(upFor, ({ programsS }) => programsS);
+  const finishedUnits = ourUnits.known ? ourUnits.value.filter((unit) => unit.hasFinished).map(({ name }) => name) : [];
   const isInstalled = (name: string) => installed.known && installed.value[name] !== undefined;
   const hasFastReboot = getNodeSettings(config, target.host.name).reboot_by !== 'normal';
   const kernelFacts = buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry });
@@ -205,6 +207,8 @@ async function observeFacts(
   return {
     ...facts,
     uptimeS,
+    ourUnits: mapQueryResult(ourUnits, (units) => units.map(({ name }) => name)),
+    ...(finishedUnits.length === 0 ? {} : { finishedUnits }),
     repositories: fetched.known ? mapQueryResult(configured, (all) => mergeConfiguredAndFetchedRepositories(all, fetched.value)) : fetched,
     ...upgrades,
     kernel,

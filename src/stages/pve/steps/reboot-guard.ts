@@ -124,7 +124,7 @@ function listGuards(context: RunContext): readonly GuardChange[] {
 }
 
 async function hasGuardTimer(peer: string, context: RunContext): Promise<boolean> {
-  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).includes(
-    `${rebootTimeoutAlertUnitName(context.state().run)}.timer`,
+  return (await runQuery(getHostShell(context, peer), proxrollUnitsQuery)).some(
+    ({ name }) => name === `${rebootTimeoutAlertUnitName(context.state().run)}.timer`,
   );
 }

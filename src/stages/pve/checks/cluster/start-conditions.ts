@@ -55,11 +55,14 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   };
 };
 
+/** Blocks while a job or timer of another run may be active. The unit of a finished job only holds its result. */
 export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
-  allHosts.flatMap(({ node, facts: { ourUnits } }) => {
+  allHosts.flatMap(({ node, facts: { ourUnits, finishedUnits = [] } }) => {
     if (!ourUnits.known)
       return buildReadFailureFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
-    const leftoverUnits = ourUnits.value.filter((unit) => ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run));
+    const leftoverUnits = ourUnits.value.filter(
+      (unit) => !finishedUnits.includes(unit) && (ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run)),
+    );
     if (leftoverUnits.length === 0) return [];
     return {
       severity: 'blocker',

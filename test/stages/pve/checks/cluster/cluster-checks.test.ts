@@ -324,6 +324,18 @@ testCheck('leftovers', [
     ['blocker', /proxroll-upgrade-r0/],
   ],
   [
+    'only the units that have not finished are named',
+    {
+      cluster: clusterState({
+        nodes: buildThreeNodes('pve2', {
+          ourUnits: knownValue(['proxroll-fetch-r0', 'proxroll-guard-r0.timer', 'proxroll-upgrade-r0']),
+          finishedUnits: ['proxroll-fetch-r0'],
+        }),
+      }),
+    },
+    ['blocker', /\| proxroll-guard-r0\.timer and proxroll-upgrade-r0 \|/],
+  ],
+  [
     'units of this run are not held against it',
     {
       cluster: clusterState({
