@@ -8,6 +8,7 @@ import {
   type PlanRevisionRequest,
 } from '../../src/gates/plan-revision.ts';
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
+import type { PlannedBackup } from '../../src/model/plan/step.ts';
 import { wholeRunSubject, type PlannedHook } from '../../src/model/run/hook.ts';
 import {
   buildMachineStep,
@@ -223,3 +224,40 @@ for (const [change, admitted, revised, setting, verdict] of [
   test(`a bound run ${verdict === 'pause' ? 'pauses' : 'continues'} if a drain ${change}`, () => {
     assert.equal(decide(admitted, revised, { config: { ...config, drain: setting } }).kind, verdict);
   });
+
+const backedUp = (backup: Partial<PlannedBackup> = {}): Plan =>
+  machine({
+    steps: [
+      { ...buildMachineStep('guests:vzdump'), backup: { storage: 'usb', leftOut: [], ...backup } },
+      buildMachineStep('guests:upgrade'),
+    ],
+  });
+
+for (const [title, admitted, revised, expected] of [
+  ['the same backup', backedUp(), backedUp(), []],
+  ['the same freeze', backedUp({ freeze: 'copy' }), backedUp({ freeze: 'copy' }), []],
+  ['a freeze for a moment', backedUp(), backedUp({ freeze: 'moment' }), []],
+  ['a freeze for the copy', backedUp({ freeze: 'moment' }), backedUp({ freeze: 'copy' }), ['is frozen for its backup']],
+  ['another storage', backedUp(), backedUp({ storage: 'nas' }), ['is backed up to nas']],
+  ['a further backup', machine(), backedUp({ freeze: 'copy' }), ['is backed up to usb', 'is frozen for its backup']],
+  ['a dropped backup', backedUp(), machine(), ['no longer gets a backup']],
+] as const)
+  test(`compares the backups of a guest: ${title}`, () =>
+    assert.deepEqual(
+      decide(admitted, revised).widenings.map(({ what }) => what),
+      expected,
+    ));
+
+test("a dropped drain is judged by the node's own turn", () => {
+  const other = buildTestNodePlan({ node: 'pve3' });
+  const drained = buildTestNodePlan({ drained: true, steps: [buildNodeStep('drain', { why: 'drain: always' }), upgrade] });
+  assert.deepEqual(
+    decide(buildTestPlan({ nodePlans: [other, drained] }), buildTestPlan({ nodePlans: [other, buildTestNodePlan()] })).widenings,
+    [{ kind: 'scope', subject: 'pve2', what: 'is no longer drained before the upgrade' }],
+  );
+});
+
+test('a further node has no drain to drop', () =>
+  assert.deepEqual(decide(buildTestPlan({ nodePlans: [] }), noPackages).widenings, [
+    { kind: 'scope', subject: 'pve2', what: 'is patched too' },
+  ]));
