@@ -319,7 +319,7 @@ test('lists guests that were down with their downtime, or counts them when there
   assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
     'downtime: 4 guests, the longest vm 3 for 1 min 35 s',
   ]);
-  const restartedByHa: TimedEvent = [10, { type: 'ha.interrupted', on: 'pve2', ...moved }];
+  const restartedByHa: TimedEvent = [10, { type: 'ha.interrupted', kind: 'lxc', on: 'pve2', ...moved }];
   assert.deepEqual(down(restartedByHa, ...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
     'downtime: 4 guests, the longest vm 3 for 1 min 35 s, and also ct 9 while the HA manager restarted it',
   ]);
