@@ -141,17 +141,25 @@ export class GuestBackup {
     this.#world.log.record({ type: 'backup.started', vmid, title, storage, owner });
     const mode = resolveBackupMode(this.#world, guest, this.#request.mode);
     const usesSnapshot = mode === 'snapshot' && kind === 'lxc';
+    const cannotMountSnapshot = usesSnapshot && this.#hasBtrfsSubvolume;
     const restarts = mode === 'stop' && guest.up;
     this.#logPreparation(mode);
     try {
       if (usesSnapshot) await this.#createSnapshot();
+      if (cannotMountSnapshot) throw new BackupError("cannot mount subvol snapshots for storage type 'btrfs'");
       if (mode === 'suspend') await this.#freeze();
       if (restarts) this.#world.guests.halt(guest, 'shutdown');
       await this.#writeArchive();
       this.#prune();
     } finally {
-      if (!this.#isDead) await this.#cleanUp(usesSnapshot, restarts);
+      // The clean-up stops when it cannot unmount the snapshot, and so does not delete it.
+      if (!this.#isDead) await this.#cleanUp(usesSnapshot && !cannotMountSnapshot, restarts);
     }
+  }
+
+  get #hasBtrfsSubvolume(): boolean {
+    const { storages } = this.#world;
+    return this.#guest.backedUpDisks.some(({ storage, volume }) => storages.find(storage)?.type === 'btrfs' && volume.endsWith('.subvol'));
   }
 
   #checkPreconditions(): void {

@@ -2,7 +2,7 @@
 import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
-import type { BackupVolume } from '../model/guests/backup.ts';
+import type { BackupMode, BackupVolume } from '../model/guests/backup.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume } from '../model/guests/guest.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import type { PlannedBackup } from '../model/plan/step.ts';
@@ -22,9 +22,26 @@ function listDataVolumes({ volumes }: GuestConfig): readonly GuestVolume[] {
   return volumes.filter(({ key, use }) => (use === 'disk' || use === 'bind-mount') && !key.startsWith('unused'));
 }
 
+function findPlugin({ storage }: GuestVolume, node: string, storages: readonly StorageFacts[]): string {
+  return storages.find((row) => row.node === node && row.storage === storage)?.plugin ?? '';
+}
+
 /**
- * Predicts what `vzdump --mode snapshot` does. It never stops a VM. It freezes a container to snapshot several volumes together, and falls
- * back to its mode `suspend` if one of them has no snapshots. Source: `prepare` in PVE::VZDump::LXC.
+ * vzdump falls back to `suspend` by itself if a volume has no snapshots. A Btrfs subvolume has them, but vzdump cannot mount one, and fails.
+ * Source: `__mountpoint_mount` in PVE::LXC.
+ */
+export function chooseBackupMode(
+  { kind, node }: Pick<GuestFacts, 'kind' | 'node'>,
+  config: GuestConfig,
+  storages: readonly StorageFacts[],
+): BackupMode {
+  const isBtrfsSubvolume = (volume: GuestVolume) => volume.volume.endsWith('.subvol') && findPlugin(volume, node, storages) === 'btrfs';
+  return listDataVolumes(config).some((volume) => isInBackup(kind, volume) && isBtrfsSubvolume(volume)) ? 'suspend' : 'snapshot';
+}
+
+/**
+ * Predicts what vzdump does. It never stops a VM. It freezes a container to snapshot several volumes together, or to copy its last changes
+ * in the mode `suspend`. Source: `prepare` in PVE::VZDump::LXC.
  */
 export function predictBackup(
   { kind, node }: Pick<GuestFacts, 'kind' | 'node'>,
@@ -41,12 +58,10 @@ export function predictBackup(
     ...(config.mapped ?? []).filter((device) => device.kind === 'dir').map(({ key, mapping }) => `${key} (${mapping})`),
     ...(config.needs ?? []).filter(({ key, path }) => key === 'lxc.mount.entry' && !path.startsWith('/dev/')).map(({ path }) => path),
   ];
-  const hasSnapshots = (volume: GuestVolume) =>
-    storages.some(
-      (row) => row.node === node && row.storage === volume.storage && [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(row.plugin),
-    );
+  const hasSnapshots = (volume: GuestVolume) => [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(findPlugin(volume, node, storages));
   if (kind === 'qemu') return { storage, leftOut };
-  if (!included.every(hasSnapshots)) return { storage, leftOut, freeze: 'copy' };
+  if (!included.every(hasSnapshots) || chooseBackupMode({ kind, node }, config, storages) === 'suspend')
+    return { storage, leftOut, freeze: 'copy' };
   return included.length > 1 ? { storage, leftOut, freeze: 'moment' } : { storage, leftOut };
 }
 

@@ -8,7 +8,11 @@ const hourMs = 3_600_000;
 const weekMs = 168 * hourMs;
 
 function makeProgram(guests: readonly Partial<GuestSpec>[], usb: Partial<StorageSpec> = {}, settings = ''): Promise<SimulatedProgram> {
-  const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup', ...usb } };
+  const storages = {
+    zfs: { type: 'zfspool', content: 'rootdir' },
+    fast: { type: 'btrfs', content: 'rootdir' },
+    usb: { type: 'dir', content: 'backup', ...usb },
+  };
   const entries = guests.map((guest, index): readonly [number, GuestSpec] => {
     const inside = { pending: [{ name: 'tzdata', from: '1', to: '2' }] };
     return [120 + index, { kind: 'lxc', name: `app${index}`, on: 'pve1', storage: 'zfs', backup: 'none', inside, ...guest }];
@@ -98,4 +102,17 @@ test('backups.newest skips only the guests that the run does not back up', async
   await program.runs();
   assert.deepEqual(listCommands(program, 'backup'), ['ct 120 (app0)']);
   assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)']);
+});
+
+test('a container on a Btrfs subvolume is frozen for its backup, as the plan says, and one on an image is not', async () => {
+  const onBtrfs = (volume: string) => ({ config: { ...bindMount.config, rootfs: `fast:${volume},size=8G` } });
+  const program = await makeProgram([onBtrfs('120/subvol-120-disk-0.subvol'), onBtrfs('121/vm-121-disk-0.raw')]);
+  assert.match(await readText(program, 'plan', '120'), /the backup freezes it while the last changes are copied/);
+  assert.doesNotMatch(await readText(program, 'plan', '121'), /freezes/);
+  assert.equal(await program.runs(), 0, program.log);
+  assert.deepEqual(listCommands(program, 'upgrade'), ['ct 120 (app0)', 'ct 121 (app1)']);
+  assert.deepEqual(
+    program.world.log.commands.flatMap((command) => (command.action === 'backup' ? command.interrupts : [])),
+    [true, false],
+  );
 });

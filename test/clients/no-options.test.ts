@@ -152,7 +152,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   ),
   setGuestAgentOption: [(word) => setGuestAgentOption(at, 120, word)],
   deleteBackupCommand: [deleteBackupCommand],
-  vzdumpArgv: [(word) => vzdumpArgv(120, word, 'run'), (word) => vzdumpArgv(120, 'usb', word)],
+  vzdumpArgv: [(word) => vzdumpArgv(120, word, 'snapshot', 'run'), (word) => vzdumpArgv(120, 'usb', 'snapshot', word)],
   deleteSnapshotArgv: [(word) => snapshots.deleteSnapshotArgv(guest, word)],
   repairSnapshotArgv: [(word) => snapshots.repairSnapshotArgv(guest, word, 'roll-back')],
   rollBackSnapshotArgv: [(word) => snapshots.rollBackSnapshotArgv(guest, word)],

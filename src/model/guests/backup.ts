@@ -43,3 +43,6 @@ export interface BackupListing {
   readonly node?: string;
   readonly backups: QueryResult<readonly StoredBackup[]>;
 }
+
+/** The modes of vzdump that leave a guest running. */
+export type BackupMode = 'snapshot' | 'suspend';

@@ -20,7 +20,7 @@ export function findReasonForNoSnapshot({ steps }: Turn): string | undefined {
 
 const freezeTexts: Readonly<Record<NonNullable<PlannedBackup['freeze']>, string>> = {
   moment: 'the backup freezes it for a moment, to snapshot its volumes together',
-  copy: 'the backup freezes it while the last changes are copied, because its volumes have no snapshots',
+  copy: 'the backup freezes it while the last changes are copied, because vzdump cannot use a snapshot of its volumes',
 };
 
 export function describePlannedBackup({ storage, leftOut, freeze }: PlannedBackup): readonly string[] {

@@ -19,7 +19,7 @@ function setUp(guest: Partial<GuestSpec> = {}, nas: StorageSpec = {}) {
   const config = { mp0: '/tank/media,mp=/media' };
   const site = createTestWorld({
     nodes: { pve1: {}, pve2: {}, pve3: {} },
-    storages: { thin: { type: 'lvmthin', content: 'rootdir' }, nas: { type: 'nfs', ...nas } },
+    storages: { thin: { type: 'lvmthin', content: 'rootdir' }, fast: { type: 'btrfs', content: 'rootdir' }, nas: { type: 'nfs', ...nas } },
     guests: { 120: { kind: 'lxc', name: 'media', on: 'pve1', storage: 'thin', config, backup: 'none', ...guest }, 121: { on: 'pve1' } },
   });
   const { world, clock } = site;
@@ -89,6 +89,13 @@ test('deletes a backup unless it is protected', async () => {
   for (const { volid } of await list()) codes.push((await run('pve1', `pvesm free ${volid}`)).exitCode);
   assert.deepEqual(codes, [0, 0, 255]);
   assert.equal((await list()).length, 1);
+});
+
+test('fails for a Btrfs subvolume and leaves its snapshot, as pve-container 6.1.10 did', async () => {
+  const { run, list, guest } = setUp({ config: { rootfs: 'fast:120/subvol-120-disk-0.subvol,size=0T' } });
+  const { exitCode, stdout } = await run('pve1', vzdump);
+  assert.match(stdout, /ERROR: Backup of VM 120 failed - cannot mount subvol snapshots for storage type 'btrfs'\n/);
+  assert.deepEqual([exitCode, await list(), guest.lock, guest.snapshots], [255, [], undefined, ['vzdump']]);
 });
 
 test('succeeds without a task or a backup for a guest on another node', async () => {

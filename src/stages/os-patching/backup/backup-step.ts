@@ -19,6 +19,7 @@ import {
   wrapQueryErrorAsStepNotStarted,
 } from '../../../engine/steps/transient-errors.ts';
 import {
+  chooseBackupMode,
   findBackupSpaceShortage,
   findNewest,
   findRecentBackup,
@@ -26,7 +27,7 @@ import {
   predictBackup,
 } from '../../../gates/guest-backup.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { BackupVolume } from '../../../model/guests/backup.ts';
+import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -53,10 +54,11 @@ export const backUpGuestHandler = defineMachineStep(
     },
     dependencies: (step, _memo, context) => readDependenciesDisruptedByOutage(step, context),
     run: async (step, _memo, context) => {
-      if (!(await wrapQueryErrorAsStepNotStarted(prepareBackup(step, context)))) return;
+      const mode = await wrapQueryErrorAsStepNotStarted(prepareBackup(step, context));
+      if (mode === undefined) return;
       const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
       const { run } = context.state();
-      await startSystemdJob(hostShell, backupUnitName(guest.vmid, run), vzdumpArgv(guest.vmid, getPlannedBackup(step).storage, run));
+      await startSystemdJob(hostShell, backupUnitName(guest.vmid, run), vzdumpArgv(guest.vmid, getPlannedBackup(step).storage, mode, run));
     },
     probe: (step, _memo, context) => probeBackup(step, context),
     onTimeout: createPauseOnTimeoutHandler(
@@ -101,19 +103,19 @@ function findRecent(guest: GuestFacts, existing: readonly BackupVolume[], contex
   return findRecentBackup(guest, existing, { nodes: context.getClusterState().nodes, takenAtMs: ports.clock.now() }, config);
 }
 
-/** Returns true once vzdump may start, and false if it has already been started or the guest has a recent backup. */
-async function prepareBackup(step: MachineStep, context: RunContext): Promise<boolean> {
+/** Returns vzdump's mode once it may start, and `undefined` if it has already been started or the guest has a recent backup. */
+async function prepareBackup(step: MachineStep, context: RunContext): Promise<BackupMode | undefined> {
   const { hostShell, guest: ref } = getShellOnNodeHostingGuest(step, context);
-  if ((await readSystemdJobState(hostShell, backupUnitName(ref.vmid, context.state().run))).kind !== 'absent') return false;
+  if ((await readSystemdJobState(hostShell, backupUnitName(ref.vmid, context.state().run))).kind !== 'absent') return undefined;
   const existing = await listBackupsOrSkip(step, context);
   const current = await readGuest(step, context);
-  if (findRecent(current.guest, existing, context) !== undefined) return false;
+  if (findRecent(current.guest, existing, context) !== undefined) return undefined;
   const obstacle = findObstacle(step, current, existing, context) ?? findEndlessRepetition(step, context);
   if (obstacle !== undefined) throw toSkip(createBackupFailure(step, 'was not started', obstacle));
   // The other task may have backed the guest up, moved it or filled the storage, so the attempt begins again.
   if (await waitForOtherTasks(step, context)) throw new StepNotStartedError('another task has delayed the backup');
   await confirmStepAllowed(step, context);
-  return true;
+  return chooseBackupMode(current.guest, unwrapQueryResultOrThrow(current.guest.config), current.storages);
 }
 
 function findObstacle(

@@ -1,7 +1,7 @@
 /** Makes and deletes a guest's backup. Source: PVE/VZDump.pm in pve-manager, and API2/Storage/Content.pm in pve-storage. */
 import { assertNotCliOption, commandTimeoutsMs, mutatingCommand } from '../../../clients/core/command.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
-import type { BackupVolume } from '../../../model/guests/backup.ts';
+import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 
 const notesPrefix = 'before the updates of proxroll run ';
@@ -10,11 +10,11 @@ const notesPrefix = 'before the updates of proxroll run ';
  * Every option that `/etc/vzdump.conf` could turn against the user is given. Without `keep-all`, vzdump would apply the storage's retention,
  * and this backup could push out an older one. `--lockwait` only matters if another backup starts at the same moment.
  */
-export function vzdumpArgv(vmid: number, storage: string, run: string): Argv {
+export function vzdumpArgv(vmid: number, storage: string, mode: BackupMode, run: string): Argv {
   return [
     'vzdump',
     `${vmid}`,
-    ...['--storage', assertNotCliOption(storage), '--mode', 'snapshot', '--compress', 'zstd', '--prune-backups', 'keep-all=1'],
+    ...['--storage', assertNotCliOption(storage), '--mode', mode, '--compress', 'zstd', '--prune-backups', 'keep-all=1'],
     ...['--protected', '0', '--lockwait', '5', '--notes-template', `${notesPrefix}${assertValidRunId(run)}`],
   ];
 }
