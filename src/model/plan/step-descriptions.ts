@@ -55,7 +55,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   precheck: 'checking its health before its node reboots',
   snapshot: 'taking a snapshot',
   'drop-snapshot': 'deleting its snapshot',
-  'drop-backup': "deleting proxroll's earlier backup",
+  'drop-backup': "deleting proxroll's earlier backups, if any",
   start: 'starting',
   prove: 'verifying that it works',
   quiet: 'waiting until it is idle',

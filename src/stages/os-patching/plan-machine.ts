@@ -280,7 +280,7 @@ export function planMachinePatching(
       step('prove', 'checking that all services are back'),
       ...afterProof.map(extraStep),
       ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
-      ...(backupSteps.length === 0 ? [] : [step('drop-backup', "deleting proxroll's earlier backup after a successful check")]),
+      ...(backupSteps.length === 0 ? [] : [step('drop-backup', "deleting proxroll's earlier backups, if any, after a successful check")]),
     ],
     plannedWork: [
       ...changes,
