@@ -64,3 +64,25 @@ test('merges the reasons for a pause, and says only once how to continue', () =>
   });
   assert.equal(merge(lost(101), lost(102)).reason.evidence, 'no quorum');
 });
+
+test('records the uid of a guest, so that its successor is not taken for it', () => {
+  assert.equal(identifyGuest(on('pve2', 101, { configFacts: { uid: 'aaaa' } }), 'pve1').uid, 'aaaa');
+});
+
+type Blame = Pick<PauseError['draft'], 'failedGuests' | 'failedOn'>;
+const onPve2 = (...failedGuests: readonly number[]): Blame => ({ failedGuests, failedOn: 'pve2' });
+
+const blames: readonly (readonly [title: string, first: Blame, second: Blame, merged: Blame])[] = [
+  ['blames no guest if neither pause does', {}, {}, {}],
+  ['keeps the failed guests of the first pause', { failedGuests: [101] }, {}, { failedGuests: [101] }],
+  ['keeps the failed guests of the second pause', {}, onPve2(102), onPve2(102)],
+  ['joins the guests that have failed on one node', onPve2(101), onPve2(102), onPve2(101, 102)],
+  ['blames only the first of two nodes', onPve2(101), { failedGuests: [102], failedOn: 'pve3' }, onPve2(101)],
+];
+
+for (const [title, first, second, merged] of blames)
+  test(`a merged pause ${title}`, () => {
+    const lost = (blame: Blame) => new PauseError('guest.lost', { headline: 'h', evidence: 'e', advice: 'a', ...blame });
+    const { failedGuests, failedOn } = merge(lost(first), lost(second)).draft;
+    assert.deepEqual([failedGuests, failedOn], [merged.failedGuests, merged.failedOn]);
+  });

@@ -21,3 +21,17 @@ for (const request of ['nothing', 'pause'] as const)
     const [pause] = actions.flatMap((action) => (action.kind === 'remember' ? (action.update.pause ?? []) : []));
     assert.match(pause?.message ?? '', /^vm 101 .*may be down on pve1, because 20 attempts .*: pve1: broken\. .*on pve1: qm start 101/);
   });
+
+test('names the last three different failures when it gives up', () => {
+  const reasons = [...Array.from({ length: 17 }, () => 'busy'), 'locked', 'full', 'broken'];
+  const { actions } = decideGuestActions(
+    { goal: 'off-node', step: drainStep },
+    buildDrainSituation({
+      guests: [on('pve1', 101, stopped)],
+      journal: [operation('halt 101 pve1', 'arrived'), operation('start 101 pve1', 'failed')],
+      attempts: { 101: failed(...reasons.map((why) => `start pve1 ${why}`)) },
+    }),
+  );
+  const [pause] = actions.flatMap((action) => (action.kind === 'remember' ? (action.update.pause ?? []) : []));
+  assert.equal(pause?.reason.evidence, 'pve1: locked; pve1: full; pve1: broken');
+});

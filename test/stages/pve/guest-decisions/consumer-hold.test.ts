@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PauseError } from '../../../../src/model/run/pause.ts';
 import { stopBootedConsumers } from '../../../../src/stages/pve/guest-decisions/consumer-hold.ts';
+import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
 import { volume } from '../../../builders.ts';
+import { drainStep } from './drain-table.ts';
 import {
   changed,
   down,
@@ -18,6 +21,7 @@ import {
   shutDown,
   situate,
   summarise,
+  summariseActions,
   testRows,
   timedOut,
   type World,
@@ -93,4 +97,37 @@ test('a return shuts the consumer down instead of taking it for restored', () =>
 test('a return that has to pause only warns', () => {
   const [first] = summarise(playReturn({ ...held, memory: { pause: pause() } }));
   assert.match(first ?? '', /^warn vm 101: is running, but its disks are on vm 100 \(nas\), which may still shut down/);
+});
+
+test('follows only the shutdown of a held consumer', () => {
+  const listPolled = (...journal: NonNullable<World['journal']>) => {
+    const polled: number[] = [];
+    const operation = ({ vmid }: { readonly vmid: number }) => {
+      polled.push(vmid);
+      return { job: { kind: 'working' }, watchedMs: 0, targetOfflineMs: 0 } as const;
+    };
+    const { outcome } = playRound({ goal: 'consumers-stopped' }, situate({ ...after(...journal), facts: { ...held.facts, operation } }));
+    assert.deepEqual(outcome, { kind: 'unchanged' });
+    return [...new Set(polled)];
+  };
+  assert.deepEqual(
+    listPolled(...operated(1, 'shutdown', 'pve1', 'under-way'), ...operated(1, 'shutdown', 'pve1', 'under-way', 102)),
+    [101],
+  );
+  assert.deepEqual(listPolled(...operated(1, 'start', 'pve1', 'under-way')), []);
+});
+
+for (const [code, stops] of [
+  ['drain.deadline', true],
+  ['hook.failed', false],
+] as const)
+  test(`a drain that pauses with ${code} ${stops ? 'first shuts the consumer down' : 'does not run the hook of the consumer again'}`, () => {
+    const memory = { pause: new PauseError(code, { headline: 'h', evidence: 'e', advice: 'a' }) };
+    const { actions } = decideGuestActions({ goal: 'off-node', step: drainStep }, situate({ ...held, memory }));
+    assert.deepEqual(summariseActions(actions), stops ? stopsAgain : []);
+  });
+
+test('a drain that is asked to pause first shuts the consumer down', () => {
+  const situation = situate({ ...held, facts: { ...held.facts, request: () => 'pause' } });
+  assert.deepEqual(summariseActions(decideGuestActions({ goal: 'off-node', step: drainStep }, situation).actions), stopsAgain);
 });

@@ -75,3 +75,15 @@ testDecisions([
     'warn pve1: the problem has cleared, and the run continues | ',
   ],
 ]);
+
+const proceeds = { facts: { ...firing().facts, maintenanceGate: () => ({ kind: 'proceed' }) as const } };
+
+testDecisions([
+  [
+    'the servers are watched at every poll while the request for maintenance is unread',
+    { ...unreadRequest, ...proceeds, decided: ['maintenance'] },
+    ...beginsHold,
+    'poll progress=[60000000]',
+  ],
+  ['the polls slow down otherwise', { guests, ...firing() }, ...beginsHold, 'poll progress=[false]'],
+]);

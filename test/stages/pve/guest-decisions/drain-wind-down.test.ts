@@ -206,3 +206,17 @@ testDecisions([
     'remember stall=...',
   ],
 ]);
+
+const withdrawn = [
+  [[1, { type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1', hasEnded: true, isWithdrawn: true } }]],
+] as const;
+
+test('after a withdrawn maintenance, HA activity names only moves that have begun', () => {
+  const describe = (...guests: NonNullable<Given['guests']>) =>
+    describeHaActivity('pve1', buildDrainSituation({ guests, journal: withdrawn }));
+  assert.equal(describe(on('pve1', 101, underHa)), undefined);
+  assert.match(
+    describe(on('pve1', 101, underHa), on('pve1', 102, { ha: { requested: 'started', crmState: 'migrate' } })) ?? '',
+    /vm:102 \(migrate\)/,
+  );
+});

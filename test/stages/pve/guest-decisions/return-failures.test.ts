@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Rollback } from '../../../../src/model/run/rollback.ts';
-import { findReturnFailure, findStartFailureOnPatchedNode } from '../../../../src/stages/pve/guest-decisions/return-failures.ts';
+import {
+  findHaFailure,
+  findHaStartFailureOnPatchedNode,
+  findReturnFailure,
+  findStartFailureOnPatchedNode,
+  listBlockingFailures,
+} from '../../../../src/stages/pve/guest-decisions/return-failures.ts';
 import { failedOnTarget, resumedFrom } from './return-failure-events.ts';
 import {
+  buildChange,
   changed,
+  down,
   failed,
   maintenanceBegan,
   managed,
@@ -16,8 +24,10 @@ import {
   planned,
   returnStep,
   revertStep,
+  shutDown,
   situate,
   stepPlanned,
+  stepStarted,
   task,
   testRows,
   type World,
@@ -155,4 +165,123 @@ testRows<World>(
     ],
   ],
   (world) => [findReturnFailure(world.step ?? returnStep, situate(world))?.reason.headline ?? []].flat(),
+);
+
+test('names the guests that have failed, for the record of the suspected packages', () => {
+  assert.deepEqual(findStartFailureOnPatchedNode(returnStep, situate(noStart))?.draft.failedGuests, [101]);
+  const pause = findReturnFailure(returnStep, situate(two));
+  assert.deepEqual([pause?.code, pause?.draft.failedGuests], ['return.failed', [101, 102]]);
+});
+
+const returned = (vmid: number, home = 'pve1'): readonly PastEvent[] => [
+  ...movedAway(vmid, { home }),
+  [1, { type: 'change.reverted', change: buildChange('guest-moved', vmid, { home }) }],
+];
+const besideStopped = (...journal: readonly PastEvent[]): World => ({
+  journal: [plan, ...stranded(101), ...journal],
+  guests: [on('pve2'), on('pve1', 102, down)],
+});
+const onlyGuest = 'vm 101 cannot migrate to pve1, and pve2 would get the same packages';
+
+testRows<World>(
+  [
+    ['a stopped guest does not show that the node works', besideStopped(...returned(103)), onlyGuest],
+    ['nor does one that has returned to another node', besideStopped(...returned(102, 'pve3')), onlyGuest],
+    ['a guest that has just returned does, although it is listed as stopped', besideStopped(...returned(103), ...returned(102))],
+    ['leaves a single start of its own to the other pause', { ...one, journal: [plan, ...shutDown(), ...failedOnTarget(101, 'start')] }],
+    ['does not pause if all HA guests are back', { ...underHa, journal: [plan, ...maintenanceBegan('vm:103')] }],
+    [
+      'reads nothing if no guest has failed and HA has none to return',
+      { journal: [plan], facts: { cluster: () => assert.fail('it was read') } },
+    ],
+  ],
+  (world) => [findReturnFailure(returnStep, situate(world))?.reason.headline ?? []].flat(),
+);
+
+const inMaintenance: PastEvent = [80, { type: 'change.made', change: { kind: 'ha-maintenance', node: 'pve1' } }];
+/** Guest 102 has failed in a move of the run's own, and guest 101 in one of the HA manager. */
+const mixed = (...journal: readonly PastEvent[]): World => ({
+  ...underHa,
+  journal: [...stranded(102), ...journal],
+  guests: [on('pve2', 101, managed), on('pve2', 102)],
+});
+const failedBack = mixed(...maintenanceBegan('vm:101'));
+const both = ['102 migration ours', '101 migration ha'];
+const toOtherNode = failedOnTarget(101).map(([ago, event]): PastEvent => [
+  ago,
+  event.type === 'guest.leaving' ? { ...event, to: 'pve3' } : event,
+]);
+
+testRows<World>(
+  [
+    ["adds up its own failures and the HA manager's", failedBack, ...both],
+    ['counts a guest that the run has asked HA to bring back', { ...mixed(changed(60, 'ha-moved')), service: { target: 'pve1' } }, ...both],
+    ['does not count one that is to return to another node', mixed(changed(60, 'ha-moved', 101, { home: 'pve3' }))],
+    ['does not count an HA guest that was never on the node', mixed(changed(60, 'guest-left'), ...maintenanceBegan('vm:103'))],
+    ['does not count an HA guest while the node is in maintenance', mixed(...maintenanceBegan('vm:101'), inMaintenance)],
+    ['does not count an HA guest that is on its way', { ...failedBack, service: { target: 'pve1' } }],
+    ['does not count an HA guest that HA has yet to bring back', { ...failedBack, service: { maintenanceNode: 'pve1' } }],
+    ['does not count an HA guest that is to stay stopped', { ...failedBack, service: { requested: 'stopped' } }],
+    ['does not count an HA guest that is back', { ...failedBack, guests: [on('pve1', 101, managed)] }],
+    ['does not count an HA guest without a failed task', { ...failedBack, tasks: [] }],
+    ['counts a guest once if both have failed with it', { ...underHa, journal: [...maintenanceBegan('vm:101'), ...stranded(101)] }],
+    ['does not count a failed move to another node', { journal: [...stranded(102), ...movedAway(), ...toOtherNode] }],
+    [
+      'tells a failed start from a failed migration',
+      { journal: [...stranded(102), ...shutDown(), ...failedOnTarget(101, 'start')], facts: { cluster: () => assert.fail('it was read') } },
+      '102 migration ours',
+      '101 start ours',
+    ],
+  ],
+  (world) => listBlockingFailures('pve1', situate(world)).map(({ vmid, operation, by }) => `${vmid} ${operation} ${by}`),
+);
+
+const maintenanceOff = (id: string, ago: number) => stepStarted(ago, { id, kind: 'maintenance-off', node: 'pve1', why: '' });
+const startFailed = { ...underHa, tasks: [{ ...task('qmstart', 5, 101, 'start failed'), node: 'pve1' }] };
+
+testRows<World>(
+  [
+    ['finds the failed start of a VM', startFailed, 'start'],
+    ['finds the failed migration of a container', { ...underHa, tasks: [task('vzmigrate', 5, 101, 'aborted')] }, 'migration'],
+    ['ignores a failure from before the maintenance ended', { ...startFailed, journal: maintenanceOff('pve/pve1/maintenance-off', 1) }],
+    [
+      'ignores a failure from before a revert step ended the maintenance',
+      { ...startFailed, journal: maintenanceOff('put-back/pve1/maintenance-off', 1) },
+    ],
+    ['finds a failure since the return was resumed', { ...startFailed, journal: resumedFrom('return.failed', 20) }, 'start'],
+  ],
+  (world) => [findHaFailure(on('pve2', 101, managed), 'pve1', situate(world))?.operation ?? []].flat(),
+);
+
+const abandoned: World = {
+  ...underHa,
+  guests: [on('pve1', 201, { ...managed, ...down }), on('pve2', 202, { ...managed, ...down })],
+  service: { state: 'error' },
+  tasks: [failedStart(201), failedStart(202)],
+};
+
+test('pauses for an HA guest that the HA manager has given up on its patched node', () => {
+  const pause = findHaStartFailureOnPatchedNode(returnStep, situate(abandoned));
+  assert.deepEqual(
+    [pause?.code, pause?.reason.headline, pause?.draft.failedGuests],
+    ['guest.lost', 'ct 201 is not running, and the HA manager has stopped trying to start it on pve1', [201]],
+  );
+  assert.match(pause?.reason.evidence ?? '', /^ct 201: start failed; \S/);
+});
+
+testRows<World>(
+  [
+    [
+      'names all HA guests that were given up on the node',
+      { ...abandoned, guests: [201, 202].map((vmid) => on('pve1', vmid, { ...managed, ...down })) },
+      'ct 201, ct 202 are not running, and the HA manager has stopped trying to start them on pve1',
+    ],
+    ['does not blame the node for an HA guest in a revert step', { ...abandoned, step: revertStep }],
+    ['does not blame the node for an HA guest without a failed task', { ...abandoned, tasks: [] }],
+    [
+      'does not blame the node for an HA guest that only failed to migrate',
+      { ...abandoned, tasks: [task('vzmigrate', 5, 201, 'aborted')] },
+    ],
+  ],
+  (world) => [findHaStartFailureOnPatchedNode(world.step ?? returnStep, situate(world))?.reason.headline ?? []].flat(),
 );

@@ -1,5 +1,21 @@
-import type { PastEvent } from './situations.ts';
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RunState } from '../../../../src/engine/journal/run-state.ts';
+import type { Step } from '../../../../src/model/plan/step.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
+import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import {
+  deferMove,
+  describeUnfitNode,
+  findNodeHold,
+  findWindowHold,
+  isHeldBack,
+  startWhereItIs,
+} from '../../../../src/stages/pve/guest-decisions/return-hold.ts';
+import type { AwayGuest } from '../../../../src/stages/pve/guest-decisions/return-review.ts';
+import { storage } from '../../../builders.ts';
+import {
+  buildChange,
   changed,
   down,
   managed,
@@ -9,13 +25,18 @@ import {
   on,
   operated,
   pause,
+  returnStep,
   revertStep,
   shutDown,
   since,
+  situate,
+  stepPlanned,
   stepStarted,
   testReturns,
+  type World,
 } from './rounds.ts';
 import { failedOnTarget, resumedFrom } from './return-failure-events.ts';
+import type { PastEvent } from './situations.ts';
 
 const pauseRequested = { request: () => 'pause' as const };
 const cancelRequested = { request: () => 'stop' as const };
@@ -182,3 +203,113 @@ testReturns([
     notBack(101),
   ],
 ]);
+
+const nodeStep = (kind: string) => ({ id: `pve/pve1/${kind}`, kind, node: 'pve1', why: '' }) as Step;
+const waiting = (kind: string): readonly PastEvent[] => [stepPlanned(20, nodeStep(kind))];
+const begun = (kind: string) => stepStarted(20, nodeStep(kind));
+const finished = (kind: string): readonly PastEvent[] => [
+  ...begun(kind),
+  [19, { type: 'step.done', step: nodeStep(kind).id, how: 'ran', tookMs: 0 }],
+];
+
+const ofKernel: Rollback = { kind: 'kernel', node: 'pve1', from: '2-pve', to: '1-pve', rejects: [] };
+const ofPackage: Rollback = { kind: 'package', node: 'pve1', name: 'a', from: '2', to: '1', chosen: ['a=1'], rejects: [] };
+const takenOver: Rollback = { ...ofKernel, inherited: [] };
+
+const fitness: readonly (readonly [what: string, run: Partial<RunState>, world: World, isFit: boolean])[] = [
+  ['whose rollback has only been planned', { rollback: ofKernel }, { journal: [...waiting('upgrade'), ...waiting('reboot')] }, true],
+  ['whose rollback has no steps yet', { rollback: ofKernel }, {}, true],
+  [
+    'that is damaged and not yet rolled back',
+    { rollback: ofKernel },
+    { cluster: { storages: knownValue([storage('pve1', 'nfs', { available: false })]) } },
+    false,
+  ],
+  ['whose rollback has taken over its changes', { rollback: takenOver }, {}, false],
+  ['whose rollback has taken over open shutdowns', { rollback: { ...ofKernel, openShutdowns: [] } }, {}, false],
+  ['while another node is rolled back', { rollback: { ...takenOver, node: 'pve2' } }, {}, true],
+  [
+    'whose rollback is handed over',
+    { rollback: takenOver, handover: { rollback: { ...ofKernel, node: 'pve2' } } as NonNullable<RunState['handover']> },
+    {},
+    true,
+  ],
+  ['that is rebooting into its previous kernel', { rollback: ofKernel }, { journal: [...finished('upgrade'), ...begun('reboot')] }, false],
+  [
+    'whose reboot is the first change of its rollback',
+    { rollback: ofKernel },
+    { journal: [...begun('reboot'), ...waiting('rejoin')] },
+    false,
+  ],
+  ['that has rebooted into its previous kernel', { rollback: ofKernel }, { journal: finished('reboot') }, true],
+  ['that has fallen back to its previous kernel', { rollback: { ...takenOver, runsPreviousKernel: true } }, {}, true],
+  ['that its rollback has verified', { rollback: takenOver }, { journal: finished('rejoin') }, true],
+  ['whose package is being downgraded', { rollback: ofPackage }, { journal: begun('upgrade') }, false],
+  ['whose package is yet to be downgraded after a takeover', { rollback: { ...ofPackage, inherited: [] } }, {}, false],
+  ['whose package has been downgraded', { rollback: ofPackage }, { journal: finished('upgrade') }, true],
+  ['that has failed its checks after a manual drain', { manualNode: 'pve1' }, { journal: pausedAtRejoin('rejoin.deadline') }, true],
+  ['whose failed checks are being repeated', { phase: 'running' }, { journal: pausedAtRejoin('rejoin.deadline') }, true],
+];
+
+for (const [what, run, world, isFit] of fitness)
+  test(`a node ${what} ${isFit ? 'may get' : 'gets no'} running guests`, () => {
+    const situation = situate(world);
+    assert.equal(
+      describeUnfitNode('pve1', { ...situation, run: { ...situation.run, ...run } }),
+      isFit ? undefined : 'the rollback of pve1 is unfinished, so no running guest is sent there',
+    );
+  });
+
+test('the failed checks of one node do not keep guests off another', () => {
+  assert.equal(describeUnfitNode('pve2', situate({ journal: pausedAtRejoin('rejoin.deadline') })), undefined);
+});
+
+test('a revert step tries only those guests again that have failed in it, and none on an unfit node', () => {
+  const attempts = { 103: { failures: [{ how: 'live-migration', to: 'pve1', why: 'it failed' }] } } as const;
+  assert.deepEqual(findNodeHold(revertStep, situate({ ...broken, attempts }))?.retried, [103]);
+  assert.deepEqual(findNodeHold(revertStep, situate({ journal: pausedAtRejoin('rejoin.deadline') }))?.retried, []);
+});
+
+const hold = { node: 'pve1', why: 'it is broken', retried: [] };
+const away = (need: AwayGuest['need'], guest = on('pve2'), home = 'pve1') =>
+  ({ guest, need, change: buildChange('guest-moved', guest.vmid, { home }) }) as AwayGuest;
+const isDown = on('pve2', 101, down);
+
+for (const [what, one, world, isHeld] of [
+  ['that HA would move', away('ha-move'), {}, true],
+  ['that only has to start', away('start'), {}, false],
+  ['of another node', away('move', on('pve2'), 'pve3'), {}, false],
+  ['that is stopped', away('move', isDown), { really: 'stopped' }, false],
+  ['that has started since it was listed', away('move', isDown), { really: 'running' }, true],
+  ['that was shut down for its move since it was listed', away('move'), { journal: halted, really: 'stopped' }, false],
+] as const)
+  test(`a guest ${what} is ${isHeld ? '' : 'not '}held back from a node that is broken or has got worse`, () => {
+    const situation = situate({ ...world, facts: worse.facts });
+    assert.equal(isHeldBack(one, hold, situation), isHeld);
+    assert.equal(deferMove(returnStep, one, situation) !== undefined, isHeld);
+  });
+
+test('does not check the node for a guest that only has to start', () => {
+  const situation = situate({ facts: { worsenedNode: () => assert.fail('the node was checked') } });
+  assert.equal(deferMove(returnStep, away('start'), situation), undefined);
+});
+
+test('starts a guest where it is only if it was to move and has not arrived', () => {
+  const situation = situate({ journal: halted, really: 'stopped' });
+  assert.equal(startWhereItIs(away('move', on('pve1', 101, down)), hold, situation), undefined);
+  assert.equal(startWhereItIs({ ...away('move', isDown), change: buildChange('guest-stopped') }, hold, situation), undefined);
+});
+
+test('names all containers that wait for the window, and holds none back in an open window or a paused run', () => {
+  const containers = [on('pve2', 201), on('pve2', 202)];
+  const findHold = (world: World, guests = containers) =>
+    findWindowHold(
+      returnStep,
+      guests.map((guest) => away('move', guest)),
+      situate({ guests, ...world }),
+    );
+  assert.match(findHold(closed)?.pause.reason.headline ?? '', /^the return to pve1 would restart ct 201, ct 202: /);
+  assert.equal(findHold(closed, [on('pve2')]), undefined);
+  assert.equal(findHold({ ...closed, journal: pausedAtRejoin('asked') }), undefined);
+  assert.equal(findHold({ facts: { request: () => assert.fail('the request was read') } }), undefined);
+});
