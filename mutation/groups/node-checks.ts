@@ -23,6 +23,7 @@ export const nodeChecksGroup: AreaGroup = {
       'test/stages/pve/checks/nodes/storage-outage.test.ts',
       'test/stages/pve/checks/cluster/cluster-checks.test.ts',
     ],
+    'stages/pve/checks/rollback-checks': ['test/gates/repair.test.ts'],
     'stages/pve/checks/nodes/tasks': [tables, 'test/stages/pve/checks/cluster/cluster-checks.test.ts'],
   },
 };

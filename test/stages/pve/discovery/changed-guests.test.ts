@@ -159,3 +159,52 @@ test('agrees with a full reading after random changes', async () => {
     assert.deepEqual(polled, valueOrDefault(full.guests, []), `round ${round}`);
   }
 });
+
+const prints = (stdout: string) => ({ kind: 'exits', exitCode: 0, stdout, stderr: '' }) as const;
+
+test('uses the cache from 32 guests on, and does not search after it has read a changed file', async () => {
+  const { poll, getGuest, listReadFiles } = await createCluster(32);
+  getGuest(100).lock = 'backup';
+  await poll();
+  assert.deepEqual(listReadFiles(), ['/etc/pve/nodes/pve1/qemu-server/100.conf']);
+});
+
+test('reads each file of a large cluster once', async () => {
+  const { world, poll, listReadFiles } = await createCluster(201);
+  for (const guest of world.guests.all) guest.lock = 'backup';
+  await poll();
+  assert.equal(listReadFiles().length, 201);
+});
+
+test('falls back to the slower query if the list has an unknown layout', async () => {
+  const { harness, poll } = await createCluster();
+  const { stdout } = await harness.drive(harness.world.execute(harness.world.node('pve1'), ['cat', '/etc/pve/.vmlist']));
+  harness.faults.arm({ command: '/etc/pve/.vmlist', does: prints(JSON.stringify(JSON.parse(stdout))) });
+  assert.equal((await poll()).filter(({ config }) => config.known).length, 40);
+  assert.equal(harness.countCommands(/cat \/etc\/pve\/\.vmlist/), 2);
+});
+
+test('keeps its cache over a poll that cannot read the start time', async () => {
+  const { harness, poll, listReadFiles } = await createCluster();
+  harness.faults.arm({ command: '/etc/pve/.version', does: prints('') });
+  await poll();
+  assert.deepEqual(listReadFiles(), ['--include=*.conf']);
+  await poll();
+  assert.deepEqual(listReadFiles(), []);
+});
+
+test('asks again for a changed file that was empty', async () => {
+  const { harness, pollGuest, getGuest } = await createCluster();
+  getGuest(100).lock = 'backup';
+  harness.faults.arm({ command: '100.conf', does: prints('') });
+  assert.notEqual((await pollGuest(100))?.config.known, true);
+  assert.equal((await pollGuest(100))?.lock, 'backup');
+});
+
+test('reads the file of a guest that is listed on another node with the same version', async () => {
+  const { harness, poll, listReadFiles } = await createCluster();
+  const { stdout } = await harness.drive(harness.world.execute(harness.world.node('pve1'), ['cat', '/etc/pve/.vmlist']));
+  harness.faults.arm({ command: '/etc/pve/.vmlist', does: prints(stdout.replace('pve1', 'pve2')) });
+  await poll();
+  assert.match(listReadFiles()[0] ?? '', /^\/etc\/pve\/nodes\/pve2\/qemu-server\/\d+\.conf$/);
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
+import type { Step } from '../../../../src/model/plan/step.ts';
 import { knownValue, unknownValue, valueOrDefault } from '../../../../src/model/query-result.ts';
 import type { GuestOperation } from '../../../../src/model/run/event.ts';
 import type { GuestAction } from '../../../../src/stages/pve/guest-decisions/actions.ts';
@@ -179,4 +180,55 @@ test('reads the cluster again, and asks ahead of time whether guests can migrate
   assert.equal(harness.context.getClusterStateAgeMs() < 60_000, true);
   await perform({ kind: 'prefetch-drain', node: 'pve3' });
   assert.equal(harness.countCommands(/qemu\/103\/migrate/), 1);
+});
+
+const noteHook = `
+nodes: { pve1: { files: { /usr/local/sbin/note: "#!/bin/sh\\nexit 0\\n" } } }
+config: { hooks: { note: { for: guests, before: /usr/local/sbin/note } } }`;
+
+test('admits the guests, and discards the observation only if the checks were repeated', async () => {
+  const outcomes = [];
+  for (const isRepeated of [undefined, false, true]) {
+    let admissions = 0;
+    const options = { admitGuests: () => Promise.resolve(void admissions++), recheck: () => Promise.resolve(isRepeated === true) };
+    const { harness, round, perform } = await createFixture('', isRepeated === undefined ? {} : options);
+    round.decided.add('stall');
+    await perform({ kind: 'admit-guests', cluster: harness.context.getClusterState() });
+    outcomes.push(`${admissions} admitted, ${round.decided.size} kept`);
+  }
+  assert.deepEqual(outcomes, ['0 admitted, 1 kept', '1 admitted, 1 kept', '1 admitted, 0 kept']);
+});
+
+test('repeats the checks only after a hook has run', async () => {
+  let rechecks = 0;
+  const { perform, getGuest } = await createFixture(noteHook, { recheck: () => Promise.resolve(++rechecks > 0) });
+  await perform({ kind: 'begin-disruption', guest: getGuest(102) });
+  assert.equal(rechecks, 1);
+  await perform({ kind: 'begin-disruption', guest: getGuest(102) });
+  assert.equal(rechecks, 1);
+});
+
+test('counts a disruption towards the turn that it names, or that is moving guests, or else that of its node', async () => {
+  const { harness, perform, getGuest } = await createFixture(noteHook);
+  const step = (node: string, kind: string) => ({ id: `pve/${node}/${kind}`, kind, node, why: '' }) as Step;
+  await perform({ kind: 'begin-disruption', guest: getGuest(102) });
+  await harness.startStep(step('pve1', 'return'));
+  await harness.startStep(step('pve1', 'stop-guests'));
+  await harness.startStep(step('pve3', 'drain'));
+  await harness.startStep(step('pve2', 'upgrade'));
+  await harness.finishStep(step('pve2', 'drain'));
+  await perform({ kind: 'begin-disruption', guest: getGuest(110) });
+  await perform({ kind: 'begin-disruption', guest: getGuest(111), turn: 'nas' });
+  assert.deepEqual(
+    harness.listEvents('hook.started').map(({ subject }) => 'turn' in subject && subject.turn),
+    ['pve2', 'pve3', 'nas'],
+  );
+});
+
+test('passes the end of an interrupted HA maintenance to the step, if it handles that', async () => {
+  const calls: string[] = [];
+  const callOffMaintenance = (node: string, why: string) => Promise.resolve(void calls.push(`${node} ${why}`));
+  for (const options of [{}, { callOffMaintenance }])
+    await (await createFixture('', options)).perform({ kind: 'call-off-maintenance', node: 'pve2', interruption: 'cancel' });
+  assert.deepEqual(calls, ['pve2 cancel']);
 });

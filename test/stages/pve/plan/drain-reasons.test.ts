@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { knownValue } from '../../../../src/model/query-result.ts';
+import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import { chooseDrainScope, describeDrainReason } from '../../../../src/stages/pve/plan/drain-reasons.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { computePlanDigest } from '../../../../src/model/plan/plan-facts.ts';
 import { getDrainScope } from '../../../../src/model/plan/drain-scope.ts';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
-import { clusterState, config, guest, ha, packageSet, service } from '../../../builders.ts';
+import { clusterState, config, guest, ha, packageSet, service, standaloneNodeState } from '../../../builders.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
 
 const hint = ' ("drain: when-rebooting" leaves the guests in place)';
@@ -112,4 +114,56 @@ test('does not say that HA guests leave if the only one keeps running', () => {
 test('lists the moves of a drain that follows the upgrade', () => {
   const plan = planWithHaGuest(['proxmox-kernel-6.14.11-1-pve-signed'], {}, { drain: 'when-rebooting' });
   assert.match(formatPlan(plan, { width: 80, colour: false }), /^ +moves 2 guests, \d+ GiB, to pve\d/m);
+});
+
+const kernel = 'proxmox-kernel-6.14.11-1-pve-signed';
+const withHa = (services: readonly ReturnType<typeof service>[], guests: readonly ReturnType<typeof guest>[] = []): ClusterState =>
+  clusterState({ ha: knownValue(ha(services)), guests });
+const busy = withHa([service('vm:100', 'pve2'), service('vm:101', 'pve1')]);
+
+interface Upgrade {
+  readonly reboots?: boolean;
+  readonly expectsHaGuests?: boolean;
+  readonly state?: ClusterState;
+  readonly keys?: object;
+}
+
+const [late, forFixes] = [{ drain: 'when-rebooting' }, { restart_for_fixes: 'all' }];
+
+const scopes: readonly (readonly [what: string, packages: readonly string[], upgrade: Upgrade, scope: string])[] = [
+  ['a reboot', [kernel], { reboots: true }, 'all'],
+  ['a reboot with drain: when-rebooting', [kernel], { reboots: true, keys: late }, 'none'],
+  ['a reboot without packages with drain: when-rebooting', [], { reboots: true, keys: late }, 'all'],
+  ['a reboot for fixes that may be needless', ['vim'], { reboots: true, keys: forFixes }, 'none'],
+  ['a reboot for fixes on a node that HA guests leave anyway', ['pve-manager'], { reboots: true, keys: forFixes }, 'all'],
+  ['a certain reboot with restart_for_fixes', [kernel], { reboots: true, keys: forFixes }, 'all'],
+  ['a disruptive package', ['frr'], {}, 'all'],
+  ['a disruptive package with drain: when-rebooting', ['frr'], { keys: late }, 'none'],
+  ['a disruptive package on a standalone node', ['frr'], { state: standaloneNodeState() }, 'none'],
+  ['no package with drain: always', [], { keys: { drain: 'always' } }, 'none'],
+  ['a harmless package on a node with HA guests', ['vim'], {}, 'none'],
+  ['an HA package on a node with a started service', ['pve-manager'], {}, 'ha'],
+  ['an HA package on a node without HA guests', ['pve-manager'], { state: withHa([], [guest(101)]) }, 'none'],
+  ['an HA package on a node that expects HA guests', ['pve-manager'], { state: withHa([]), expectsHaGuests: true }, 'ha'],
+  ['an HA package in a cluster without HA', ['pve-manager'], { state: clusterState(), expectsHaGuests: true }, 'none'],
+  ['an HA package if the HA state is unknown', ['pve-manager'], { state: clusterState({ ha: unknownValue('timeout') }) }, 'none'],
+  ['an HA package beside a service in error', ['pve-manager'], { state: withHa([service('vm:101', 'pve1', { state: 'error' })]) }, 'none'],
+  ['an HA package beside a running HA guest', ['pve-manager'], { state: withHa([], [guest(100), guest(101, { ha: started })]) }, 'ha'],
+];
+
+for (const [what, packages, { state = busy, keys, ...upgrade }, scope] of scopes)
+  test(`the drain before ${what} has the scope ${scope}`, () =>
+    assert.equal(chooseDrainScope({ node: 'pve1', set: packageSet(...packages), reboots: false, ...upgrade }, state, config(keys)), scope));
+
+test('a rollback does not drain a node that is outside the cluster', () => {
+  const rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [] } as const;
+  const upgrade = { node: 'pve2', set: packageSet(), reboots: true };
+  const outside = clusterState({ nodes: buildThreeNodes('pve2', {}, { online: false }) });
+  assert.equal(chooseDrainScope(upgrade, outside, { ...config(), rollback }), 'none');
+  assert.equal(chooseDrainScope(upgrade, clusterState(), { ...config(), rollback }), 'all');
+});
+
+test('gives a reason for a drain that no package explains', () => {
+  assert.equal(describeDrainReason(packageSet('frr'), busy, 'always'), 'drain: always');
+  assert.equal(describeDrainReason(packageSet('pve-manager'), clusterState(), 'auto'), 'packages would disrupt running guests');
 });

@@ -7,6 +7,7 @@ import type { RunEvent, StepGroupId } from '../../../../src/model/run/event.ts';
 import type { PauseCode } from '../../../../src/model/run/pause.ts';
 import type { TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import {
+  planLateStartsAtResume,
   planRemainingRevertSteps,
   planRevertSteps,
   planRevertStepsAtPause,
@@ -280,4 +281,40 @@ for (const [what, changes, events, expected] of remaining)
 test('keeps the inherited maintenance of a node if its rollback pauses before its first step, but starts the stopped guests', () => {
   const rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [], inherited: [maintenance, noout, stopped(104)] };
   assert.deepEqual(planAtPause(buildState([], [], { rollback }), 'asked'), ['pve2 return [104]']);
+});
+
+const rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [] };
+const asked = (change: TemporaryChange, fields: object = {}) => ({ ...change, askedAtMs: 1, ...fields }) as TemporaryChange;
+
+const lateStarts: readonly (readonly [what: string, change: TemporaryChange, starts: readonly string[], hasRebooted?: true])[] = [
+  ['was asked to stop on another node', asked(stopped(101, 'pve3')), ['pve3 return [101]']],
+  ['has stopped in time', stopped(101, 'pve3'), []],
+  ['was asked to stop on its node', asked(stopped(101)), []],
+  ['was asked to stop on its node, away from home', asked(stopped(101, 'pve3'), { on: 'pve2' }), []],
+  ['was asked to stop for its storage', asked(stoppedFor('pve2', 101, 'pve3')), []],
+  ['was to come back from another node', asked(moved), ['pve2 return [102]']],
+  ['was to come back to its node, which has rebooted', asked(moved), [], true],
+  ['was to go from one other node to another', asked(moved, { home: 'pve1' }), ['pve1 return [102]'], true],
+  ['was to leave its node', asked(moved, { home: 'pve1', to: 'pve2' }), []],
+];
+
+for (const [what, change, starts, hasRebooted] of lateStarts)
+  test(`a resumed rollback ${starts.length === 0 ? 'does not start' : 'starts'} a guest that ${what}`, () => {
+    const events = hasRebooted ? reach('done', 'reboot') : [];
+    const steps = planLateStartsAtResume(buildState([change], events, { rollback: { ...rollback, openShutdowns: [change] } }));
+    assert.deepEqual(summarise(steps), starts);
+    assert.ok(steps.every((step) => step.kind === 'return' && step.onlyStarts === true));
+  });
+
+test('starts no guest at a resume unless a rollback has taken over open shutdowns', () => {
+  for (const began of [{}, { rollback }])
+    assert.deepEqual(planLateStartsAtResume(buildState([asked(stopped(101, 'pve3'))], [], began)), []);
+});
+
+test('starts an offline server again at the end if it may have stopped meanwhile', () => {
+  const listIds = (change: TemporaryChange) => planRevertSteps([change, closed]).map(({ id }) => id);
+  const once = ['put-back/pve2/return', 'machines/nas/open'];
+  assert.deepEqual(listIds(asked(stopped(105), { title: 'nas' })), [...once, 'put-back/pve2/start-guests']);
+  assert.deepEqual(listIds({ ...stopped(105), title: 'nas' } as TemporaryChange), once);
+  assert.deepEqual(listIds(asked(stopped(105))), once);
 });

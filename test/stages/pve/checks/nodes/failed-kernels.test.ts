@@ -101,3 +101,36 @@ testFindings('failed-kernel', [
     blocker,
   ],
 ]);
+
+const baseline = { bootId: 'a', failedUnits: [], activeServices: ['pveproxy'], storages: [] };
+const verified: KernelRecord = { ...record, stage: 'verified', baseline };
+const unhealthy = { cause: 'unhealthy', detail: 'pveproxy has failed' } as const;
+
+/** pveproxy has failed on pve3, which runs the bad kernel. pve1 is off. */
+function buildWorse(...records: readonly KernelRecord[]): CheckInput {
+  const kernel = knownValue({ running: bad, expected: bad, pinned: false, installed: [bad, old] });
+  const nodes = [
+    node('pve1', { online: false, host: { answered: false, code: 'unreachable', why: 'no route' } }),
+    node('pve2', { facts: { pending: kernelPending } }),
+    node('pve3', { facts: { kernel, services: knownValue({ pveproxy: 'failed' }) } }),
+  ];
+  return { cluster: { ...clusterState({ nodes }), ...recording(...records) } };
+}
+
+const advisesRepair = /^blocker pve3 .* \| fix the problems listed above; /;
+const otherFailure = { ...verified, kernel: '6.14.9-1-pve', failure: unhealthy };
+
+testFindings('failed-kernel', [
+  ['advises a repair if that would clear the suspicion', buildWorse(verified), advisesRepair],
+  ['advises a repair although another kernel has failed on the node', buildWorse(otherFailure, verified), advisesRepair],
+  [
+    'advises no repair once the failure is stored',
+    buildWorse(otherFailure, { ...verified, failure: unhealthy }),
+    /^blocker pve3 (?!.*fix the)/,
+  ],
+  [
+    'advises no repair for a node that has fallen back',
+    { ...fellBack, scope: { when: 'start', run: 'r1' } },
+    /^blocker pve2 (?!.*fix the)/,
+  ],
+]);
