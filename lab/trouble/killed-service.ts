@@ -75,8 +75,11 @@ async function resumeRun({ cluster, carrier }: ClusterFixture): Promise<void> {
 }
 
 async function listSignsOfNoPause(fixture: ClusterFixture): Promise<readonly string[]> {
+  const readState = async () => (await runOnOwnNode(fixture, 'systemctl show --property=ActiveState --value proxroll.service')).trim();
+  await pollUntil('the service to stop', 120_000, async () => ((await readState()) === 'deactivating' ? undefined : true), 1_000);
+  // A run that wrongly resumes by itself would do so within this time.
   await delay(15_000);
-  const state = (await runOnOwnNode(fixture, 'systemctl show --property=ActiveState --value proxroll.service')).trim();
+  const state = await readState();
   const { phase, paused } = await readProxrollStatus(fixture.cluster);
   return ['inactive', 'failed'].includes(state) && paused?.code === 'asked' ? [] : [`the service is ${state}, and the run is ${phase}`];
 }
