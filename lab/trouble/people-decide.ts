@@ -4,12 +4,11 @@
  */
 import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
 import { readPackageChanges } from '../verification/evidence.ts';
-import { captureAsOperator } from '../operator/terminal.ts';
-import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
+import { captureAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
 import { waitForServiceEnd } from '../operator/service.ts';
 import { startServiceFromTimer } from '../operator/timer.ts';
 import { pollUntil } from '../hosts/ssh.ts';
-import { createVerdict } from '../verification/verdict.ts';
+import { createVerdict, findMissingText } from '../verification/verdict.ts';
 import { readProxrollStatus } from '../operator/resume.ts';
 import { waitForJournalEvent } from '../verification/journal.ts';
 import { verifyFinalState, verifyNoTemporaryChanges } from './final-state.ts';
@@ -19,21 +18,20 @@ import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Verdict } from '../verification/verdict.ts';
 import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
-/** This package is published only after the rest of the release has been approved. */
-const latePackage = 'pve-firewall';
+/** This version is published only after the rest of the release has been approved. */
+const latePackage = { name: 'pve-qemu-kvm', version: '10.0.2-6' };
 
 export async function provePeopleDecide(plan: FaultProofOptions): Promise<readonly Verdict[]> {
-  const fixture = await createClusterFixture(plan, { upgrade: false });
+  const fixture = await createClusterFixture(plan);
   const { cluster, carrier, world } = fixture;
   const homes = new Map(world.guests.all.map(({ vmid, node }) => [vmid, node]));
   await writeProxrollConfig(fixture, buildWindowConfig(0, 24));
-  await cluster.repository.add(listProxmoxPackages('trixie', 'v2').filter(({ name }) => name !== latePackage));
-  await captureAsOperator(cluster, 'proxroll approve --yes');
-  await cluster.repository.publish('v2');
+  await runAsOperatorOrThrow(cluster, 'proxroll hold pve3 && proxroll approve --yes && proxroll unhold pve3');
   const waited = await runFromTimer(fixture);
   const untouched = (await readPackageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`);
 
   await captureAsOperator(cluster, 'proxroll approve --yes');
+  await cluster.repository.add([latePackage]);
   const startedMs = Date.now();
   const running = runFromTimer(fixture);
   const isUpgrade = (event: RunEvent) => event.type === 'step.started' && /^pve\/\w+\/upgrade$/.test(event.step);
@@ -63,10 +61,14 @@ export async function provePeopleDecide(plan: FaultProofOptions): Promise<readon
   const { phase } = await readProxrollStatus(cluster);
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   return [
-    createVerdict('a package that was added since the approval is named, and the timer waits', [
-      ...(/has changed since plan \w+ was approved/.test(waited) && waited.includes(`${latePackage} from `) ? [] : [waited]),
+    createVerdict('a node that the approved plan left out is named, and the timer waits', [
+      ...findMissingText(waited, /has changed since plan \w+ was approved.*pve3: is patched too/),
       ...untouched,
     ]),
+    createVerdict(
+      'a version that appeared after the approval is installed in neither window',
+      evidence.changes.filter(({ version }) => version === latePackage.version).map(({ host, name }) => `${name} on ${host}`),
+    ),
     createVerdict(
       "apt's log is in the run's folder while it grows",
       whole.startsWith(begun) && whole.trimEnd().length > begun.length ? [] : [`first: ${begun}`, `then: ${whole}`],

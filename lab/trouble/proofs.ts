@@ -60,7 +60,7 @@ export const faultProofs: readonly FaultProof[] = [
   },
   {
     name: 'people-decide',
-    title: 'a plan approved for the timer, packages added since, a pause after a node, and two windows',
+    title: 'a plan approved for the timer, a node and a version added since, a pause after a node, and two windows',
     prove: async () => (await import('./people-decide.ts')).provePeopleDecide,
   },
 ];
