@@ -81,13 +81,12 @@ export function skipRepair(): Promise<void> {
 }
 
 /**
- * Runs the commands that a pause suggests in the form `on pve1: COMMAND, then COMMAND; then: proxroll resume`.
+ * Runs the commands that a pause suggests in the form `on pve1: COMMAND; COMMAND; then: proxroll resume`.
  *
  * @throws Error if the pause suggests no command.
  */
 export async function runSuggestedRepair(cluster: LabCluster, { next }: ReportedPause): Promise<void> {
-  const [, node, words] = /^on (\S+): (.+)[,;] then: proxroll resume$/.exec(next) ?? [];
-  const command = words?.split(';')[0]?.replaceAll(', then ', ' && ');
+  const [, node, command] = /(?:^|, then )on (\S+): (.+?)(?:; the full log is [^;]+)?; then: proxroll resume$/.exec(next) ?? [];
   if (node === undefined || command === undefined) throw new Error(`this pause names no command to type: ${next}`);
   // There is no person to answer apt's question, so "yes" is piped in.
   await captureAsOperator(cluster, `yes | (export DEBIAN_FRONTEND=noninteractive; ${command})`, node);
