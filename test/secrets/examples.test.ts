@@ -39,6 +39,16 @@ guests.patch: { 110: { name: app, update: 'update-app --notify ${token}' } }`,
   assert.match(views['plan'] ?? '', /update-app … sha256:/);
 });
 
+test("an update command that prints its escaped argument and a check's decoded key reveals neither", async () => {
+  const inside = { updateCommand: { prints: ["used madeUp'1 and madeUp/2"] } };
+  const views = await planAndRun(
+    JSON.stringify({ guests: { patch: { app: { update: "app m\\ad\\eUp\\'1", checks: ['http://:8989/?k=madeUp%2F2'] } } } }),
+    { world: { nodes: { pve1: {} }, guests: { 110: { kind: 'lxc', name: 'app', on: 'pve1', inside } } } },
+  );
+  assert.deepEqual(listLeaks(views, /madeUp/), []);
+  assert.match(Object.values(views).join('\n'), /used \[secret\] and \[secret\]/);
+});
+
 test('a failing check does not reveal its API key', async () => {
   const views = await planAndRun("guests.patch: { 110: { name: app, checks: ['http://:8989/api/v3/health?apikey=madeUp0123'] } }");
   assert.deepEqual(listLeaks(views, /madeUp/), []);

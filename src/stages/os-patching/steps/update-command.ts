@@ -148,7 +148,8 @@ function findUnchangedCommand(step: MachineStep, context: RunContext): string | 
 /** If the command was edited after it had started, its arguments are no longer known, so none of its output can be shown. */
 function createOutputMask(step: MachineStep, context: RunContext): Redact {
   const command = findUnchangedCommand(step, context);
-  if (command !== undefined || !isShortened(step.updateCommand?.summary ?? '')) return createShellCodeMask(command ?? '');
+  if (command !== undefined || !isShortened(step.updateCommand?.summary ?? ''))
+    return createShellCodeMask(command ?? '', getPlannedSettings(step, context).checks);
   return () => `not shown, because the command has been edited; it is below ${updateJobsFolder} on the machine`;
 }
 
