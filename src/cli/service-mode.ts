@@ -15,7 +15,7 @@ import { getOutcomeExitCode } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 import { findDrainedNode, isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { describePauseWaitCondition } from '../model/run/pause.ts';
-import { describeSilentServiceWork, ProgressReporter } from './progress.ts';
+import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from './progress.ts';
 
 /**
  * Executes the run as `proxroll.service`.
@@ -70,9 +70,12 @@ async function executeAndLog(
     onFindings: (findings) =>
       formatFindingLogLines(findings.filter(({ severity }) => severity !== 'info')).forEach(({ level, text }) => write(level, text)),
     onEvent: (entry, state) => {
-      for (const { level, text } of formatRunLogLines(entry.event, state, session.globals.debug)) write(level, text);
+      const lines = formatRunLogLines(entry.event, state, session.globals.debug);
+      for (const { level, text } of lines) write(level, text);
       actions.setServiceStatus(formatSystemdStatusLine(state));
-      progress.set(describeSilentServiceWork(state));
+      const silentWork = describeSilentServiceWork(state);
+      if (silentWork === undefined) progress.remind(describeRunningWork(state), lines.length > 0);
+      else progress.set(silentWork);
     },
     onReport: (written) =>
       written.kind === 'written'

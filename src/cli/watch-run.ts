@@ -11,7 +11,8 @@ import type { CliSession } from './session.ts';
 import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { markIfInterrupted } from '../engine/journal/outcome.ts';
 import { noRunOutput, runStatusOutput } from './json/status.ts';
-import { describeSilentServiceWork, ProgressReporter } from './progress.ts';
+import { formatRunLogLines } from '../logging/run-log.ts';
+import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from './progress.ts';
 
 const redrawIntervalMs = 1000;
 
@@ -45,7 +46,10 @@ export async function showRunProgressUntilEnd(
       (entry, state) => {
         last = state;
         view.showEntry(entry, state);
-        progress.set(describeWait(state));
+        const wait = describeWait(state);
+        // The live view counts the time of each step itself.
+        if (wait !== undefined || terminal.isTerminal) progress.set(wait);
+        else progress.remind(describeRunningWork(state), formatRunLogLines(entry.event, state, session.globals.debug).length > 0);
         loadingEstimates ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
       },
       interrupted.signal,

@@ -25,6 +25,26 @@ test('reports slow work after two seconds, then every 30 seconds until it ends',
   assert.deepEqual(await report(70_000), ['Planning …', 'Planning (32 s so far) …', 'Planning (62 s so far) …']);
 });
 
+test('reminds of work with its own output only after 30 seconds without a line', async () => {
+  const clock = new VirtualClock({});
+  const lines: string[] = [];
+  const beganMs = clock.elapsed();
+  const progress = new ProgressReporter({ clock, progressDelayMs: 2000 }, (text) => lines.push(`${clock.elapsed() - beganMs} ${text}`));
+  const work = async (): Promise<void> => {
+    for (const [reminder, hasPrinted, ms] of [
+      ['first', true, 20_000],
+      ['second', true, 20_000],
+      ['third', false, 50_000],
+      [undefined, false, 100_000],
+    ] as const) {
+      progress.remind(reminder, hasPrinted);
+      await clock.sleep(ms);
+    }
+  };
+  await clock.drive(work(), 3_600_000);
+  assert.deepEqual(lines, ['50000 third …', '80000 third …']);
+});
+
 for (const [stdout, phase, expected] of [
   ['InactiveExitTimestamp=@1700000100\n', 'finished', true],
   ['InactiveExitTimestamp=@1700000100\n', 'paused', true],

@@ -130,3 +130,22 @@ test('the command and the service say what they are waiting for', async () => {
     /^<6>inspecting the cluster …$[^]*^<6>inspecting the machines and planning the run …$[^]*^<6>updating the inventory/m,
   );
 });
+
+test('the service and a watching command repeat what a long hook and a long step are doing', async () => {
+  const inside = { pending: [nginx], updateCommand: { forMs: 100_000 } };
+  const program = await createProgram({
+    world: {
+      nodes: { pve1: { files: { '/usr/local/sbin/slow': '#!/bin/sh\nsleep 70' } } },
+      guests: { 110: { on: 'pve1', kind: 'lxc', name: 'web', inside } },
+    },
+    config: 'guests: {patch: {110: {name: web, update: app}}}\nhooks: {slow: {for: guests, before: /usr/local/sbin/slow}}',
+    progressDelayMs: 2000,
+  });
+  const { err, exit } = await program.calls(['run', '--yes']);
+  assert.equal(exit, Exit.ok, err);
+  const hook = 'in progress: hook slow before ct 110 (web) …';
+  const update = 'in progress: ct 110 (web): running its update command …';
+  const listReminders = (text: string) => text.match(/in progress: .*(?:hook|update command).*/g);
+  assert.deepEqual(listReminders(program.log), [hook, hook, update, update, update]);
+  assert.deepEqual(listReminders(err), [hook, hook, update, update, update]);
+});
