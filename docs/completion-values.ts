@@ -4,6 +4,7 @@
  */
 import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import { stageOptionValues } from '../src/cli/options.ts';
+import { neverDowngradedPatterns } from '../src/stages/pve/rollback/choose-packages.ts';
 import { listCliCommands, type CliCommandInfo } from './command-tree.ts';
 
 /** Maps an option, or a command and its argument, to the lists in `_proxroll_list` that complete it. */
@@ -32,7 +33,7 @@ const listsByPlaceholder: Readonly<Record<string, string>> = {
   file: 'files',
   node: 'nodes',
   run: 'runs',
-  target: 'nodes vmids names groups machines',
+  target: 'nodes vmids names groups machines qualified',
 };
 
 export function quoteForShell(text: string): string {
@@ -87,6 +88,10 @@ ${[...new Set(commands.flatMap(renderListCases))].join('\n')}
 }`;
 }
 
+const isNeverDowngradedInAwk = neverDowngradedPatterns
+  .map(({ source }) => `name ~ /${source.replaceAll('\\d', '[0-9]')}/`)
+  .join(' ||\n        ');
+
 const readers = `# Prints the names of the files that exist, without their folders and the suffix $1.
 _proxroll_file_names() {
   local file suffix=$1
@@ -112,6 +117,7 @@ _proxroll_config_keys() {
 }
 
 # Prints the packages that the last 20 runs were to upgrade on the node $1, or on any node, and their new kernels.
+# Packages that proxroll never downgrades are left out.
 _proxroll_packages() {
   printf '%s\\n' /var/lib/proxroll/runs/*/plan.json | tail -n 20 | xargs cat 2>/dev/null |
     awk -F '"' -v wanted="$1" '
@@ -119,7 +125,8 @@ _proxroll_packages() {
       /^      "node"/ { node = $4 }
       /^        "/ { list = $2 }
       section != "tracks" || list != "changes" || (wanted != "" && node != wanted) { next }
-      /^            "name"/ { name = $4; sub(/:.*/, "", name); if (name ~ /^(proxmox|pve)-kernel-[0-9]/) print name }
+      /^            "name"/ { name = $4; sub(/:.*/, "", name); if (name ~ /^(proxmox|pve)-kernel-[0-9.]+-.*pve(-signed)?$/) print name }
+      ${isNeverDowngradedInAwk} { next }
       /^            "from"/ { print name }'
 }`;
 
@@ -128,7 +135,8 @@ export function renderSharedFunctions(): string {
 
 ${readers}
 
-# Prints the values of the lists in $@, one per line. A value that would need quoting is left out.
+# Prints the values of the lists in $@, one per line. A value with a character that no name may have is left out.
+# The forms node:NAME and machine:NAME are listed only once the caller's current word begins with them.
 _proxroll_list() {
   local list
   for list in "$@"; do
@@ -142,6 +150,12 @@ _proxroll_list() {
         printf '%s\\n' type:ct type:vm
         ;;
       machines | schedules | receivers) _proxroll_config_keys "$list" '' ;;
+      qualified)
+        case $current in
+          node:*) _proxroll_list nodes | sed 's/^/node:/' ;;
+          machine:*) _proxroll_list machines | sed 's/^/machine:/' ;;
+        esac
+        ;;
       controllers) _proxroll_config_keys machines unifi ;;
       packages) _proxroll_packages "$first_argument" ;;
       runs) _proxroll_file_names '' /var/lib/proxroll/runs/*; echo latest ;;
@@ -150,6 +164,6 @@ _proxroll_list() {
       stages) printf '%s\\n' ${stageOptionValues.join(' ')} ;;
       codes) printf '%s\\n' ${[...getProblemExplanationsByCode().keys()].join(' ')} ;;
     esac
-  done | LC_ALL=C grep -E '^[A-Za-z0-9_][A-Za-z0-9_.:+/-]*$' | LC_ALL=C sort -u
+  done | LC_ALL=C grep -E "^([A-Za-z0-9_]|[^[:print:][:cntrl:]])([A-Za-z0-9_.:+/ ()&,'-]|[^[:print:][:cntrl:]])*\\$" | LC_ALL=C sort -u
 }`;
 }

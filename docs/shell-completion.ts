@@ -19,11 +19,12 @@ ${renderSharedFunctions()}
 
 _proxroll() {
   ${parsedVariables}
-  local line=\${COMP_LINE:0:COMP_POINT} names='' flags='' IFS=$' \\t\\n' current word
+  local line=\${COMP_LINE:0:COMP_POINT} names='' flags='' IFS=$' \\t\\n' current='' word
+  local last_word='([^[:space:]\\\\]|\\\\.)*\\\\?$'
   local -a typed values=()
   # COMP_WORDS would split tag:web and --node=pve1.
-  current=\${line##*[[:space:]]}
-  read -ra typed <<<"\${line%"$current"}"
+  [[ $line =~ $last_word ]] && current=\${BASH_REMATCH[0]}
+  read -a typed <<<"\${line%"$current"}"
   [[ $current == --*=* ]] && typed+=("\${current%%=*}") && current=\${current#*=}
   _proxroll_parse "\${typed[@]:1}"
   case $subcommand in
@@ -33,7 +34,7 @@ ${cases.join('\n')}
     values=($flags)
     lists=''
   else
-    mapfile -t values < <(_proxroll_list $lists)
+    mapfile -t values < <(_proxroll_list $lists | sed "s/[ ()&']/"'\\\\&/g')
     [[ -z $option && $position == 0 ]] && values+=($names)
   fi
   COMPREPLY=()
@@ -79,6 +80,7 @@ _proxroll() {
   local -a typed=("\${(@Q)words[2,CURRENT-1]}") names flags values
   local -i matches=$compstate[nmatches]
   compset -P 1 '--*=' && typed+=("\${IPREFIX%=}")
+  local current=$PREFIX
   _proxroll_parse "\${typed[@]}"
   case $subcommand in
 ${cases.join('\n')}
@@ -87,7 +89,7 @@ ${cases.join('\n')}
     _describe -o option flags
   else
     [[ -z $option && $position == 0 ]] && (( $#names )) && _describe command names
-    values=($(_proxroll_list \${=lists}))
+    values=(\${(f)"$(_proxroll_list \${=lists})"})
     compadd -a values
     [[ $lists == *files ]] && _files
   fi

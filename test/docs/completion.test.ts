@@ -37,6 +37,7 @@ const cases: readonly (readonly [typed: string, inserted: string])[] = [
   ['plan pve2 11', '110'],
   ['run tag:w', 'tag:web'],
   ['run tag:web pool:prod/', 'pool:prod/eu'],
+  ['plan machine:ne', 'machine:network'],
   ['rehearse type:c', 'type:ct'],
   ['explain root-s', 'root-space'],
   ['explain reboot.dead', 'reboot.deadline'],
@@ -45,6 +46,7 @@ const cases: readonly (readonly [typed: string, inserted: string])[] = [
   ['rollback pve2 --package proxmox-kernel-6.17.4', 'proxmox-kernel-6.17.4-2-pve-signed'],
   ['rollback pve1 --package ', 'curl'],
   ['rollback --package cu', 'curl'],
+  ['rollback pve2 --package ', 'proxmox-kernel-6.17.4-2-pve-signed tzdata'],
   ['devices ', 'network'],
   ['updates ', '110 120 db nas network pihole pve1 pve2'],
   ['why-not ', '110 120 db pihole pve1 pve2'],
@@ -59,10 +61,20 @@ machines:
   nas: { kind: linux, host: 192.0.2.5 }
   network: { kind: unifi, host: 192.0.2.1, key: { env: KEY } }`;
 
+const otherConfig = `
+schedules: { other: { schedule: [daily 03:00] } }
+machines:
+  Büro-NAS: { kind: linux, host: 192.0.2.6 }
+  "Tom's box (R&D)": { kind: linux, host: 192.0.2.7 }`;
+
 /** Returns the files of a node. The plan and the output of `config show` come from the program, because the completion parses them. */
 async function buildNodeFiles(): Promise<Readonly<Record<string, string>>> {
-  const pending = (name: string) => [{ name, from: '1', to: '2' }];
-  const nodes = { pve1: { pending: pending('curl') }, pve2: { pending: pending('tzdata'), newKernel: '6.17.4-2-pve' }, pve3: {} };
+  const pending = (...names: readonly string[]) => names.map((name) => ({ name, from: '1', to: '2' }));
+  const nodes = {
+    pve1: { pending: pending('curl') },
+    pve2: { pending: pending('tzdata', 'locales', 'libknet1', 'proxmox-default-headers'), newKernel: '6.17.4-2-pve' },
+    pve3: {},
+  };
   const program = await SimulatedProgram.make({ world: { nodes }, ownNode: 'pve1', config: '' });
   assert.equal(await program.runs(), 0, program.log);
   const showConfig = async (text: string): Promise<string> => {
@@ -78,7 +90,7 @@ async function buildNodeFiles(): Promise<Readonly<Record<string, string>>> {
     'pve/user.cfg': 'user:root@pam:1:0::::::\npool:prod:Production:110::\npool:prod/eu::120::\n',
     'saved-plan.json': '{}',
     'config.json': await showConfig(config),
-    'other.json': await showConfig('schedules: { other: { schedule: [daily 03:00] } }'),
+    'other.json': await showConfig(otherConfig),
   };
 }
 
@@ -94,17 +106,19 @@ esac
 `;
 
 const shells = {
-  bash: { command: 'bash --norc -i', render: renderBashCompletion, setup: `. ./_proxroll; bind '"\\t": insert-completions'` },
+  bash: { command: 'bash --norc -i', render: renderBashCompletion, setup: '. ./_proxroll', insertAll: `bind '"\\t": insert-completions'` },
   zsh: {
     command: 'zsh -f -i',
     render: renderZshCompletion,
-    setup: `fpath=($PWD $fpath); autoload -U compinit; compinit -u -D; zstyle ':completion:*' completer _all_matches _complete; zstyle ':completion:*' insert true`,
+    setup: `fpath=($PWD $fpath); autoload -U compinit; compinit -u -D`,
+    insertAll: `zstyle ':completion:*' completer _all_matches _complete; zstyle ':completion:*' insert true`,
   },
 };
 
 /** Returns the arguments with which the shell has called proxroll for each line. */
-function completeLines(shell: keyof typeof shells, lines: readonly string[]): readonly string[] {
-  const { command, render, setup } = shells[shell];
+function completeLines(shell: keyof typeof shells, lines: readonly string[], matches: 'all' | 'single' = 'all'): readonly string[] {
+  const { command, render, insertAll } = shells[shell];
+  const setup = `${shells[shell].setup}\n${matches === 'all' ? insertAll : ''}`;
   const root = mkdtempSync(join(tmpdir(), 'proxroll-completion-'));
   try {
     const completion = render().replaceAll('/var/lib/proxroll/', `${root}/`).replaceAll('/etc/pve/', `${root}/pve/`);
@@ -115,7 +129,7 @@ function completeLines(shell: keyof typeof shells, lines: readonly string[]): re
     // `script` runs the shell in a pseudo-terminal.
     execFileSync('script', ['--quiet', '--command', command, '/dev/null'], {
       cwd: root,
-      env: { PATH: `${root}/bin:/usr/bin:/bin`, HOME: root, TERM: 'xterm' },
+      env: { PATH: `${root}/bin:/usr/bin:/bin`, HOME: root, TERM: 'xterm', LANG: 'C.UTF-8' },
       input: `. ./setup\n${lines.map((line) => `proxroll ${line}\t\n`).join('')}exit\n`,
       timeout: 300_000,
     });
@@ -132,6 +146,17 @@ for (const shell of ['bash', 'zsh'] as const)
     assert.deepEqual(
       completeLines(shell, lines).map(sortWords),
       cases.map(([typed, inserted]) => sortWords(typed.replace(/\S*$/, inserted))),
+    );
+  });
+
+for (const shell of ['bash', 'zsh'] as const)
+  test(`${shell} completes and quotes any name of a node or machine`, { skip: skipUnlessInstalled(shell) }, () => {
+    const typed = ['node:', 'Bü', 'Tom', 'machine:Tom', "Tom\\'s\\ b"];
+    const lines = typed.map((word) => `-c other.yaml run ${word}`);
+    const names = ['node:pve', 'Büro-NAS', "Tom's box (R&D)", "machine:Tom's box (R&D)", "Tom's box (R&D)"];
+    assert.deepEqual(
+      completeLines(shell, lines, 'single'),
+      names.map((name) => `-c other.yaml run ${name}`),
     );
   });
 

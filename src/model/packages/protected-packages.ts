@@ -13,6 +13,8 @@ const protectedPackages: readonly (readonly [product: string, names: RegExp])[] 
   ['systemd', /^(systemd(-.+)?|libsystemd.*|udev|libudev.*|lib(pam|nss)-systemd)$/],
 ];
 
+export const protectedPackagePatterns: readonly RegExp[] = protectedPackages.map(([, names]) => names);
+
 /** Returns the product, such as `Ceph`, for whose safety the package is not downgraded. */
 export function findProtectedProduct(name: string): string | undefined {
   return protectedPackages.find(([, names]) => names.test(name))?.[0];

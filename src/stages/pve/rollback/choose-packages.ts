@@ -2,7 +2,7 @@
 import type { DowngradeSimulation } from '../clients/downgrade.ts';
 import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
-import { findProtectedProduct } from '../../../model/packages/protected-packages.ts';
+import { findProtectedProduct, protectedPackagePatterns } from '../../../model/packages/protected-packages.ts';
 import { findRejection, type Rejection } from '../../../model/packages/rejection.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { PackageRollback } from '../../../model/run/rollback.ts';
@@ -28,6 +28,9 @@ export interface DowngradeSimulator {
 }
 
 const kernelPackagePattern = /^(proxmox|pve)-(default-(kernel|headers)$|(kernel|headers)-\d)/;
+
+/** The names that `findObstacle` refuses on any node. The shell completion leaves them out. */
+export const neverDowngradedPatterns: readonly RegExp[] = [kernelPackagePattern, ...protectedPackagePatterns, /^proxroll$/];
 
 export async function choosePackageRollback(
   facts: PackageRollbackFacts,
