@@ -6,13 +6,13 @@ import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { Exit } from '../../src/cli/exit-codes.ts';
 import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
-import { SimulatedProgram } from './simulated-program.ts';
+import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
 
-function createProgram(worldKeys: object, config: object = {}): Promise<SimulatedProgram> {
+function createProgram(worldKeys: object, config: object = {}, options: Partial<SimulatedProgramOptions> = {}): Promise<SimulatedProgram> {
   const scenario = { intent: 'The views must be true', world: 'three-nodes', due: [], expect: { run: 'finished' }, ...worldKeys };
   const { world, ownNode } = parseScenario(stringify(scenario), 'the test');
   const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
-  return SimulatedProgram.make({ world, ownNode, config: JSON.stringify(config), mail });
+  return SimulatedProgram.make({ world, ownNode, config: JSON.stringify(config), mail, ...options });
 }
 
 async function read(program: SimulatedProgram, ...argv: readonly string[]): Promise<string> {
@@ -97,4 +97,18 @@ test('nothing counts as installed after a rollback, and the guest counts as inte
   const report = await read(program, 'report');
   assert.match(report, /0 of 1 guest done; 0 guests moved, 1 interrupted .*ct 110 \(app\): 1 package planned/);
   assert.match(await read(program, 'history'), /1 guest, 0 packages/);
+});
+
+test('a guest that still fails after its rollback is reported as rolled back, and gets no advice to roll back', async () => {
+  const guests = app({ pending: [tzdata], services: ['nginx.service'], 'update-command': { breaks: ['nginx.service'] } });
+  let status = 200;
+  const settings = { update: 'update-app', snapshot: true, checks: ['http://app.example:8989/health'] };
+  const services = { 'http://app.example:8989': () => ({ status, headers: {}, body: '' }) };
+  const program = await createProgram({ guests }, { guests: { patch: { app: settings } } }, { services });
+  onStepStart(program, 'guests/ct 110 (app)/update-app', () => (status = 500));
+  assert.equal(await program.runs(), 6, program.log);
+  const report = await read(program, 'report');
+  assert.match(report, /the guest was rolled back to its snapshot, but still does not work \(http:\/\/app\.example:8989\/health /);
+  assert.match(report, /was kept; when you no longer need it, delete it: pct delsnapshot 110 /);
+  assert.doesNotMatch(report, /could not be undone|pct rollback/);
 });

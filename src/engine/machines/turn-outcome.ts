@@ -13,7 +13,7 @@ import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
 import { hasUpdateCommandFailed, listRejectedInstallNotes, listRemainingWorkNotes } from './remaining-work.ts';
-import { getStepStatus, isRestartStep, isStepOfKind, listTurnSteps } from './turn-progress.ts';
+import { getStepStatus, isRestartStep, isRolledBackToSnapshot, isStepOfKind, listTurnSteps } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../journal/machine-changes.ts';
@@ -129,12 +129,25 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
       await executeStep(step, ignoringPause(context));
     } catch (error) {
       const reason = toFailureReason(toMachineFailure(machine, error, context), context);
-      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(reason)}`;
-      return endFailedTurn(step, [notes?.why ?? '', undoFailure, ...(await listFailureNotes(step, context))], context);
+      const undoFailure = describeFailedUndoStep(step, reason, notes?.undone ?? '', context);
+      return endFailedTurn(step, [notes?.why ?? '', ...undoFailure, ...(await listFailureNotes(step, context))], context);
     }
   }
   const [last] = steps.filter(isMachineStep);
   if (last !== undefined) await endFailedTurn(last, [notes?.why ?? '', notes?.undone ?? ''], context);
+}
+
+/**
+ * Says how far the undo got, because the steps after the one that restores the machine can fail too.
+ *
+ * @param undone - The note for a complete undo.
+ */
+function describeFailedUndoStep(step: MachineStep, reason: PauseReason, undone: string, context: RunContext): readonly string[] {
+  if (isStepOfKind(step, 'drop-snapshot', 'tidy')) return [undone, formatCauseAndAdvice(reason)];
+  if (!isRolledBackToSnapshot(step, context.state())) return [`its changes could not be undone: ${formatCauseAndAdvice(reason)}`];
+  // The headline of a failed verification blames the update, which is gone by now.
+  const headline = isStepOfKind(step, 'prove') ? 'still does not work' : reason.headline;
+  return [`the guest was rolled back to its snapshot, but ${formatCauseAndAdvice({ ...reason, headline })}`];
 }
 
 function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {

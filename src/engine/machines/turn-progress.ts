@@ -1,6 +1,7 @@
 /** Reads from the journal how far a machine's turn has got, and what a pause or a cancellation must therefore not leave undone. */
 import { getStepKindWithoutStage, type MachineStep, type Step } from '../../model/plan/step.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
+import { getSiblingStepId } from '../steps/step-ids.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 
 type TurnState = Pick<RunState, 'waves' | 'steps'>;
@@ -21,6 +22,12 @@ export function isUpgradeStep(step: Step): boolean {
 
 export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['status'] {
   return steps.get(id)?.status ?? 'waiting';
+}
+
+/** The step is also done if somebody started the guest meanwhile. Only a rollback that is known to have happened records the snapshot's name. */
+export function isRolledBackToSnapshot(step: MachineStep, { steps }: TurnState): boolean {
+  const [snapshot, rollback] = ['snapshot', 'roll-back'].map((kind) => steps.get(getSiblingStepId(step, kind)));
+  return snapshot?.status === 'done' && rollback?.status === 'done' && rollback.detail === snapshot.detail;
 }
 
 export function listTurnSteps(machine: string, state: TurnState): readonly MachineStep[] {

@@ -1,4 +1,5 @@
 /** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
+import { isRolledBackToSnapshot } from '../../../engine/machines/turn-progress.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -109,6 +110,8 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   if (name === undefined) return [];
   if (findUnfinishedRollback(context.state(), guest.vmid) !== undefined)
     return [`snapshot ${name} was kept; once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
+  if (isRolledBackToSnapshot(step, context.state()))
+    return [`snapshot ${name} was kept; when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
