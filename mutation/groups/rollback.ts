@@ -17,8 +17,6 @@ export const rollbackGroup: AreaGroup = {
     'src/model/packages/rejected-installs.ts',
   ],
   extraTests: {
-    'engine/lifecycle/take-over': ['test/cli/commands/rollback-handover.test.ts'],
-    'engine/lifecycle/begin-rollback': ['test/cli/commands/rollback-handover.test.ts', 'test/cli/commands/rollback.test.ts'],
     'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
   },
 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { GuestMove } from '../../../src/engine/journal/run-state.ts';
-import { listChangesToHandOver } from '../../../src/engine/lifecycle/rollback-handover.ts';
+import type { GuestMove, RunState } from '../../../src/engine/journal/run-state.ts';
+import { listChangesToHandOver, listChangesToRevertAtHandover } from '../../../src/engine/lifecycle/rollback-handover.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';
 
 const guest = { vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2' } as const;
@@ -102,4 +102,34 @@ test('hands over the guests that were shut down or left for the reboot, and then
   assert.deepEqual(listKinds([{ kind: 'guest-left', ...guest }]), ['guest-left']);
   assert.deepEqual(listKinds([maintenance, suspended], 'kernel', shutdown), ['ha-maintenance', 'ha-stopped']);
   assert.deepEqual(listKinds([maintenance, suspended], 'kernel', { ...shutdown, end: 'stayed' }), []);
+});
+
+test('the replaced run itself reverts what does not keep the node out of service', () => {
+  const others = [
+    { kind: 'noout', node: 'pve3' },
+    { kind: 'guest-left', ...guest, home: 'pve3' },
+  ] as const;
+  const run = { temporaryChanges: [maintenance, ...others], guests: [] };
+  assert.deepEqual(listChangesToRevertAtHandover(run, { node: 'pve2', kind: 'package' }), others);
+});
+
+test('a moved guest that the run has given up starting on the node becomes a stopped guest of that node', () => {
+  const visitor = { ...moved, home: 'pve1', to: 'pve2', uid: 'db-1' } as const;
+  const elsewhere = { ...moved, vmid: 103, home: 'pve1' } as const;
+  const guests = [
+    { vmid: 102, how: 'start', end: 'stayed', from: 'pve2' },
+    { vmid: 103, how: 'start', end: 'stayed', from: 'pve3' },
+  ] as GuestMove[];
+  const rollback = { node: 'pve2', kind: 'package' } as const;
+  const pausedFor = (code: 'guest.lost' | 'asked') => ({
+    temporaryChanges: [maintenance, visitor, elsewhere],
+    guests,
+    paused: { code } as NonNullable<RunState['paused']>,
+  });
+  assert.deepEqual(listChangesToHandOver(pausedFor('guest.lost'), rollback), [
+    maintenance,
+    { kind: 'guest-stopped', vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2', uid: 'db-1' },
+  ]);
+  assert.deepEqual(listChangesToRevertAtHandover(pausedFor('guest.lost'), rollback), [elsewhere]);
+  assert.deepEqual(listChangesToHandOver(pausedFor('asked'), rollback), [maintenance]);
 });

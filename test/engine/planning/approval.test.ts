@@ -7,6 +7,7 @@ import {
   readApprovedPlan,
   readApprovedTargets,
   saveApproval,
+  withdrawApprovals,
 } from '../../../src/engine/planning/approval.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
@@ -112,3 +113,22 @@ for (const [takenAtMs, restartCauses] of [
     await harness.drive(saveApproval(store, { ...approval, digest }));
     assert.deepEqual((await readApprovedPlan(store))?.plan?.machines?.[0]?.restartCauses, restartCauses);
   });
+
+test("the default schedule's approved targets do not limit a named schedule", async () => {
+  const harness = await EngineHarness.create();
+  const { store } = harness.runtime.ports;
+  const targets = { requested: ['tag:web'], nodes: [], machines: [], unpatchedGuests: [] };
+  const digest = await harness.drive(savePlanByDigest(store, buildTestPlan({ targets })));
+  await harness.drive(saveApproval(store, { digest, atMs: 0 }));
+  assert.equal(await readApprovedTargets(store, { timer: 'approved-plans', runSchedule: { name: 'nightly' } }), undefined);
+});
+
+test('withdraws the approval of one schedule or of all, and names those that had one', async () => {
+  const harness = await EngineHarness.create();
+  const { store } = harness.runtime.ports;
+  for (const schedule of ['default', 'monthly', 'nightly']) await harness.drive(saveApproval(store, approval, schedule));
+  assert.deepEqual(await harness.drive(withdrawApprovals(store, 'monthly')), ['monthly']);
+  assert.deepEqual(await harness.drive(withdrawApprovals(store, 'monthly')), []);
+  assert.deepEqual(await harness.drive(withdrawApprovals(store)), ['default', 'nightly']);
+  assert.equal(await readApproval(store, 'nightly'), undefined);
+});

@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
-import { listGuestsDisruptedBySteps } from '../../../src/engine/planning/disrupted-guests.ts';
+import { listGuestsDisruptedBySteps, listGuestsRestartedByMoves } from '../../../src/engine/planning/disrupted-guests.ts';
 import type { MachineStep, Step } from '../../../src/model/plan/step.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';
+import { clusterState, config, guest } from '../../builders.ts';
 import { buildNodeStep, buildTestPlan } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
@@ -56,4 +57,11 @@ test('a rollback restarts the containers that it brings back, but not the VMs th
   ];
   const rollback: Rollback = { kind: 'kernel', node: 'pve3', from: '6.14.11-5-pve', to: '6.14.8-2-pve', rejects: [], inherited };
   assert.deepEqual(listGuestsDisruptedBySteps([], buildTestPlan(), context.getClusterState(), { ...runtime.config, rollback }), [ca]);
+});
+
+test('a move to another node restarts a container, but not a VM that migrates live or a guest that stays', () => {
+  const build = (node: string) =>
+    clusterState({ guests: [guest(102, { node }), guest(110, { kind: 'lxc', name: 'ca', node }), guest(120, { kind: 'lxc' })] });
+  assert.deepEqual(listGuestsRestartedByMoves(build('pve2'), build('pve3'), config()), [ca]);
+  assert.deepEqual(listGuestsRestartedByMoves(clusterState({ guests: unknownValue('no quorum') }), build('pve3'), config()), []);
 });

@@ -135,6 +135,7 @@ const restarts: readonly [began: HarnessOptions['began'], changes: Partial<Runti
   [{ only: ['pve2'], rebootOnly: 'all' }, {}, restart(' --node pve2 --reboot-only')],
   [{}, { onlyStages: ['pve'] }, restart(' --stage nodes')],
   [{ only: ['pve2'], targets }, {}, restart(' pve2 tag:web')],
+  [{ only: ['pve2'], schedule: { name: 'nightly' } }, {}, restart(' --schedule nightly')],
   [{ manualNode: 'pve2' }, {}, 'then: proxroll drain pve2'],
 ];
 for (const [began, changes, advice] of restarts)
@@ -151,4 +152,44 @@ test('advises to repeat a rollback whose confirmed plan has changed', async () =
   const harness = await createRun({ began: { rollback, approved: otherDigest } });
   const { reason } = await harness.driveToPause(admit(harness, operator));
   assert.equal(reason.advice, 'review and confirm the new plan: proxroll rollback pve2');
+});
+
+const records: readonly [title: string, options: HarnessOptions, trigger: RunTrigger, isSamePlan: boolean, isNamed: boolean][] = [
+  ["names the approver of the timer's run", byTimer, timer, true, true],
+  ["names the approver of the timer's run that does less than was approved", byTimer, timer, false, true],
+  ['names the approver of the plan that an operator has asked for', { began: { approved: otherDigest } }, operator, true, true],
+  ['names no approver if the operator has asked for another plan', { began: { approved: otherDigest } }, operator, false, false],
+  ['names no approver of a run that does not use the approval', {}, operator, true, false],
+];
+for (const [title, options, trigger, isSamePlan, isNamed] of records)
+  test(title, async () => {
+    const harness = await createRun(options);
+    const { store } = harness.runtime.ports;
+    const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
+    harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
+    const approved = isSamePlan ? plan : { ...plan, machines: [buildTestMachinePlan()] };
+    const approval = { digest: await harness.drive(savePlanByDigest(store, approved)), atMs: 1000, by: 'ada', reason: 'CHG-7' };
+    await harness.drive(saveApproval(store, approval));
+    await harness.drive(admit(harness, trigger));
+    assert.deepEqual(harness.listEvents('plan.made')[0]?.approval, isNamed ? approval : undefined);
+  });
+
+test('runs the plan that an operator has asked for without any approval', async () => {
+  const harness = await createRun({ began: { approved: otherDigest } });
+  const plan = await harness.drive(buildFullPlan(harness.runtime, harness.context.getClusterState(), []));
+  harness.disk.files.set(`plans/01-${otherDigest}.json`, JSON.stringify(toStored(plan, planLayout)));
+  await harness.drive(admit(harness, operator));
+  assert.deepEqual(
+    harness.listEvents('plan.made').map(({ approval }) => approval),
+    [undefined],
+  );
+});
+
+test("an operator's run of a schedule with targets uses up that schedule's approval", async () => {
+  const harness = await createRun({ began: { targets, schedule: { name: 'nightly' }, approved: otherDigest } });
+  const { store } = harness.runtime.ports;
+  await harness.record({ type: 'plan.made', plan: buildTestPlan() });
+  await harness.drive(saveApproval(store, { digest: otherDigest, atMs: 0 }, 'nightly'));
+  await harness.drive(deleteUsedApproval(harness.runtime, harness.context.state(), operator));
+  assert.equal(await readApproval(store, 'nightly'), undefined);
 });

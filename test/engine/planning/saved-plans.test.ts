@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { saveApproval } from '../../../src/engine/planning/approval.ts';
 import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
@@ -190,4 +191,20 @@ test('orders plans by the number in their file name, however many digits it has'
   const store = folder();
   for (const takenAtMs of [9, 10, 8]) await store.write(`plans/${takenAtMs}-aaaaaaaaaaaa.json`, JSON.stringify(planAt(takenAtMs)));
   assert.equal((await findPlanByDigest(store, 'aaaaaaaaaaaa'))?.takenAtMs, 10);
+});
+
+test('keeps an approved plan beyond the limit of fifty', async () => {
+  const store = folder();
+  await saveApproval(store, { digest: await savePlanByDigest(store, planAt(1)), atMs: 1 }, 'monthly');
+  for (let index = 2; index <= 52; index++) await savePlanByDigest(store, planAt(index, `pve${10 + index}`));
+  assert.deepEqual((await listSavedTimes(store)).slice(0, 2), [1, 3]);
+});
+
+test('returns the newest full plan of the schedule that is asked for', async () => {
+  const store = folder();
+  await savePlanByDigest(store, planAt(1, 'pve1'), []);
+  await savePlanByDigest(store, { ...planAt(2, 'pve2'), schedule: { name: 'monthly' } }, []);
+  await savePlanByDigest(store, { ...planAt(3, 'pve3'), schedule: { name: 'nightly' } }, []);
+  assert.equal((await readNewestFullPlan(store))?.counter, 1);
+  assert.equal((await readNewestFullPlan(store, Infinity, 'monthly'))?.counter, 2);
 });

@@ -6,6 +6,7 @@ import {
   buildRecoveryTargets,
   isAwaitingOwnVerification,
   listNodeBaselines,
+  listPatchedMachines,
   listRunBaselines,
 } from '../../../src/engine/safety/baselines.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
@@ -85,4 +86,16 @@ test('a machine awaits its own verification from the beginning of its turn until
   assert.equal(await isAwaitingAfter({ type: 'steps.planned', wave: 'turn:nas', steps: [] }), true);
   assert.equal(await isAwaitingAfter(done('lamp')), true);
   assert.equal(await isAwaitingAfter(done('nas')), false);
+});
+
+test('a machine that has failed, or was skipped for a fault, does not count as patched', async () => {
+  const harness = await createRun();
+  const machines = ['dns', 'mail', 'wiki'].map((node) => buildTestMachinePlan({ node }));
+  const end = { type: 'node.done', packages: 0, rebooted: false, left: [] } as const;
+  await harness.record({ type: 'plan.made', plan: buildTestPlan({ machines }) }, done('dns'));
+  await harness.record({ ...end, node: 'mail', failed: true }, { ...end, node: 'wiki', isSkippedForFault: true });
+  assert.deepEqual(
+    listPatchedMachines(harness.context).map(({ machinePlan }) => machinePlan.node),
+    ['dns'],
+  );
 });

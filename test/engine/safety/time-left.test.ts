@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   assertEnoughTimeToPatchMachine,
+  estimateMachineTurn,
+  explainWindowsTooShort,
   getConfiguredWindowStatus,
   getNextWindowOpeningMs,
   listClosedWindowFindings,
 } from '../../../src/engine/safety/time-left.ts';
 import { PauseError } from '../../../src/model/run/pause.ts';
 import { config } from '../../builders.ts';
+import { buildMachineStep } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
 
 const minuteMs = 60_000;
@@ -94,4 +97,19 @@ test('advises waiting for the next window only if some window is long enough', a
     await readAdvice('sun 04:00-04:30', 'daily 12:00-12:44'),
     'waiting does not help, because the longest window has only 44 min; to continue outside the windows: proxroll resume --now; or make a window longer',
   );
+});
+
+test("estimates a machine's turn as twice the usual time of its steps", () => {
+  const step = buildMachineStep('guests:upgrade');
+  assert.deepEqual(
+    estimateMachineTurn([{ ...step, usuallyS: 90 }, step, { ...step, usuallyS: 30 }]).map(({ ms }) => ms),
+    [240_000],
+  );
+});
+
+test('explains that a turn is longer than the longest window', () => {
+  const windowed = config({ windows: ['sun 04:00-04:10', 'mon 04:00-04:30'], time_zone: 'UTC' });
+  const explain = (minutes: number) => explainWindowsTooShort([{ what: 'upgrade', ms: minutes * minuteMs }], windowed, sundayAt(3));
+  assert.equal(explain(30), undefined);
+  assert.equal(explain(31), 'its turn takes about 31 min (upgrade 31 min), but the longest window has only 30 min');
 });

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
-import { addDueStarts, decideTimerStart, getCountedSinceMs, type UnfinishedRunFacts } from '../../../src/engine/schedules/due-starts.ts';
+import {
+  addDueStarts,
+  decideTimerStart,
+  getCountedSinceMs,
+  mayHaveRequestedStart,
+  type UnfinishedRunFacts,
+} from '../../../src/engine/schedules/due-starts.ts';
 import type { ScheduleQueue } from '../../../src/engine/schedules/queue.ts';
 
 const config = configSchema.parse({
@@ -60,3 +66,28 @@ for (const [title, due, run, expected] of [
   test(`the timer ${title}`, () => {
     assert.deepEqual(decideTimerStart({ queue: { waiting: [{ name: 'guests', dueAtMs: 0 }] }, due }, run), expected);
   });
+
+test('the timer begins nothing if no schedule is waiting', () => {
+  assert.deepEqual(decideTimerStart({ queue: { waiting: [] }, due: [] }, undefined), { kind: 'not-due' });
+});
+
+test('queues a schedule once, with the first of the starts that have passed, and remembers the time of the check', () => {
+  assert.deepEqual(addDueStarts({ waiting: [] }, config, at('09T00:00'), at('11T04:00')), {
+    queue: { checkedAtMs: at('11T04:00'), waiting: [{ name: 'guests', dueAtMs: at('09T03:00') }] },
+    due: ['guests'],
+  });
+});
+
+test('does not repeat a start if the clock was set back by two minutes at most', () => {
+  assert.deepEqual(listWaiting('09T03:00', true, { checkedAtMs: at('09T03:02') }), []);
+  assert.deepEqual(listWaiting('09T03:00', true, { checkedAtMs: at('09T03:02:01') }), ['guests']);
+});
+
+test('a start may be meant for the queue within an hour of its last check', () => {
+  const queue = { checkedAtMs: at('08T03:00'), waiting: [] };
+  assert.deepEqual(
+    ['08T01:59', '08T02:30', '08T04:00', '08T04:01'].map((now) => mayHaveRequestedStart(queue, at(now))),
+    [false, true, true, false],
+  );
+  assert.equal(mayHaveRequestedStart({ waiting: [] }, at('08T03:00')), false);
+});

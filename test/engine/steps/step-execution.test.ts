@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { watchRemoteJob } from '../../../src/engine/steps/remote-jobs.ts';
-import { createStepExecution, outsideDeadline, waitWithinDeadline } from '../../../src/engine/steps/step-execution.ts';
+import {
+  createStepExecution,
+  describeStepFailure,
+  isStepPreparing,
+  outsideDeadline,
+  waitWithinDeadline,
+} from '../../../src/engine/steps/step-execution.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
 import { done, failToConnect, notYet, ScriptedStep, type Script } from '../scripted-step.ts';
 
@@ -78,3 +84,23 @@ for (const [title, script, expected] of timeouts)
     const [code] = await subject.execute();
     assert.match(`${code}: ${subject.pause?.reason.headline}`, expected);
   });
+
+test("describes a failure with the handler's words only if the step has got past its last checks", async () => {
+  const { step: planned, harness } = await ScriptedStep.plan();
+  const describe = () => describeStepFailure(createStepExecution(planned, harness.context), 'no route');
+  await harness.record({ type: 'step.started', step: planned.id, why: '', remembered: {}, isPreparing: true });
+  assert.deepEqual([describe().code, describe().reason.evidence], ['check.blocked', 'no route']);
+  assert.match(describe().reason.headline, /did not begin, because its last checks could not be completed$/);
+  await harness.record({ type: 'step.acting', step: planned.id });
+  assert.equal(describe().code, 'upgrade.deadline');
+});
+
+test('a step that the journal does not know is not preparing', async () => {
+  const { harness } = await ScriptedStep.plan();
+  assert.equal(isStepPreparing('test/lamp/other', harness.context), false);
+});
+
+test("times out with the step's own message if a guest answers but is not done", async () => {
+  const subject = await ScriptedStep.plan({ ...oneMinute, step, traits, probe: () => notYet });
+  assert.deepEqual(await subject.execute(), ['upgrade.deadline', 60]);
+});

@@ -244,3 +244,44 @@ test('rejects each package that goes back with a meta package, if their source h
     { package: 'tools-core', version: '2' },
   ]);
 });
+
+const haGuests = Object.fromEntries(
+  (
+    [
+      [110, 'pve3'],
+      [111, 'pve2'],
+      [112, 'pve1'],
+    ] as const
+  ).map(([vmid, on]) => [vmid, { on, ha: { state: 'started' } }]),
+);
+const maintenance = { kind: 'ha-maintenance', node: 'pve2' } as const;
+const haGuest = (vmid: number) => ({ vmid, title: `vm ${vmid}` });
+
+test('remembers where the HA manager has put the guests that have left the node', async () => {
+  const { resolve, addRun } = await create({}, {}, { guests: haGuests });
+  const moved = (vmid: number) => ({ kind: 'ha-moved', ...haGuest(vmid), guest: 'qemu', home: 'pve2' }) as const;
+  const left = { kind: 'guest-left', ...haGuest(112), guest: 'qemu', home: 'pve2' } as const;
+  await addRun([made(moved(110)), made(moved(111)), made(left)]);
+  assert.deepEqual(await resolve(), { ...toGood, inherited: [moved(110), moved(111), left], haLocations: { 110: 'pve3' } });
+});
+
+test('remembers the guests that HA maintenance has moved only if it takes that maintenance over', async () => {
+  const { resolve, addRun } = await create({}, {}, { guests: haGuests });
+  const move: RunEvent = { type: 'ha.moved', ...haGuest(110), kind: 'qemu', turn: 'pve2', from: 'pve2', to: 'pve3' };
+  await addRun([made(noout), move]);
+  assert.deepEqual(await resolve(), { ...toGood, inherited: [noout] });
+  await addRun([made(noout), made(maintenance), move]);
+  assert.deepEqual(await resolve(), { ...toGood, inherited: [noout, maintenance], haLocations: { 110: 'pve3' } });
+});
+
+test('takes over from a cancelled run that has left this node in HA maintenance, while it still is', async () => {
+  const { harness, resolve, addRun } = await create({}, {}, { guests: { 110: haGuests[110] } });
+  const cancelled: RunEvent = { type: 'run.abandoned', outstanding: [] };
+  await addRun([made(noout), made(maintenance), cancelled]);
+  assert.deepEqual(await resolve(), toGood);
+  await harness.runByHand('pve1', 'ha-manager', 'crm-command', 'node-maintenance', 'enable', 'pve2');
+  await harness.advance(30_000);
+  assert.deepEqual(await resolve(), { ...toGood, inherited: [noout, maintenance] });
+  await addRun([made(noout), made({ ...maintenance, node: 'pve3' }), cancelled]);
+  assert.deepEqual(await resolve(), toGood);
+});
