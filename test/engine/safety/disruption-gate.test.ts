@@ -15,6 +15,7 @@ test('lets a machine go down if nothing depends on it', async () => assert.equal
 for (const [kind, minutes, headline] of [
   ['reboot', 10, 'pve2 cannot be taken offline safely'],
   ['restart-ceph', 10, 'the Ceph daemons of pve2 cannot be restarted safely'],
+  ['canary', 45, 'a canary on pve2 cannot be restarted now'],
   ['maintenance-on', 45, 'pve2 cannot enter HA maintenance, because HA would restart a container that is in use'],
   ['maintenance-off', 45, 'pve2 must stay in HA maintenance, because HA would restart a container that is in use'],
 ] as const)

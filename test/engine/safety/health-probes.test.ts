@@ -4,7 +4,7 @@ import { damageByKind } from '../../../sim/faults/restart-damage.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import type { RunContext } from '../../../src/engine/run-context.ts';
-import { compareWithBaseline, omitProbesInsideWithdrawnGuest, takeGuestBaseline } from '../../../src/engine/safety/health-probes.ts';
+import { compareWithBaseline, listConfiguredProbes, omitProbesInsideWithdrawnGuest, takeGuestBaseline } from '../../../src/engine/safety/health-probes.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/steps/transient-errors.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
@@ -271,4 +271,13 @@ test('does not take an unexpected error for a failure of the machine', async () 
     runtime: { ...runtime, ports: { ...runtime.ports, shell: { run: fail, runAll: fail, disconnect: fail } } },
   };
   await assert.rejects(compareWithBaseline({ title: 'nas', probes: ['its shell'] }, false, broken), RangeError);
+});
+
+test('lists the probes that the configuration promises for a guest', async () => {
+  const { context } = await createHarness();
+  const list = (vmid: number, facts: Parameters<typeof buildGuest>[1]) => listConfiguredProbes(buildGuest(vmid, facts), context);
+  const withAgent = unwrapQueryResultOrThrow(context.getClusterState().guests).find(({ vmid }) => vmid === 120);
+  assert.deepEqual(list(120, withAgent), ['guest-agent', 'tcp://:80']);
+  assert.deepEqual(list(120, { name: 'shop' }), ['tcp://:80']);
+  assert.deepEqual(list(120, { name: 'wiki', config: unknownValue('no quorum') }), []);
 });

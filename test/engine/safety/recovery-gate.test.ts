@@ -394,3 +394,11 @@ test('a machine that has recovered is not among the problems', async () => {
   const target: RecoveryProbeTarget = { subject: 'nas', expected: [], probe: () => Promise.resolve([]) };
   assert.deepEqual(await harness.drive(waitForRecovery([target], { purpose: 'report', timeoutMs: 0 }, harness.context)), []);
 });
+
+test('reports a guest that has failed to start without waiting for it', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', shop, cache));
+  harness.world.guest(120).hangs = true;
+  const { reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context, [], [120]));
+  assert.deepEqual([reason.guestsDown, countPings(harness)], [[120], 2]);
+});

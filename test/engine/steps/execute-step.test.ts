@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { executeStep } from '../../../src/engine/steps/execute-step.ts';
 import { StepNotAllowedError, StepNotStartedError } from '../../../src/engine/steps/transient-errors.ts';
+import { EngineHarness } from '../harness.ts';
 import { again, busyBackupServer, done, failToConnect, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
 
 const fail = (error: Error): never => {
@@ -228,4 +230,47 @@ test('pauses before a step that restores service', async () => {
   const subject = await ScriptedStep.plan({ traits: { restoresNode: true } });
   await subject.harness.drive(subject.harness.request('pause'));
   assert.deepEqual([await subject.execute(), subject.calls], [['asked', 0], []]);
+});
+
+const failOnce = ({ runs }: Call) => runs === 1 && fail(new StepNotStartedError('no quorum'));
+const retriedUpgrades: readonly (readonly [what: string, Script, outcome: string])[] = [
+  ['has changed something', { probe: ({ runs }) => (runs < 2 ? again : done) }, 'done'],
+  ['had no effect', { probe: ({ runs }) => (runs < 2 ? { ...again, hadNoEffect: true } : done) }, 'window.closed'],
+  ['failed before it changed anything', { run: failOnce, probe: ({ runs }) => (runs < 2 ? notYet : done) }, 'window.closed'],
+];
+for (const [what, script, outcome] of retriedUpgrades)
+  test(`${outcome === 'done' ? 'repeats' : 'does not repeat'} an upgrade that ${what} after the window has closed`, async () => {
+    const config = { windows: ['sun 03:00-04:01'], time_zone: 'UTC' };
+    const subject = await ScriptedStep.plan({ name: 'upgrade', config, pollMs: 90_000, ...script });
+    assert.deepEqual(await subject.execute(), [outcome, 90]);
+  });
+
+for (const [what, result, code] of [
+  ['is over', again, 'reboot.refused'],
+  ['may still take effect', { ...again, underWay: true }, 'upgrade.deadline'],
+] as const)
+  test(`pauses with ${code} if the last attempt ${what}`, async () => {
+    const harness = await EngineHarness.create();
+    const step = await harness.planStep({
+      probe: async () => result,
+      onAttemptsExhausted: (_step, evidence) => ({ code: 'reboot.refused', reason: { headline: '', evidence, advice: '' } }),
+    });
+    const pause = await harness.driveToPause(executeStep(step, harness.context));
+    assert.deepEqual([pause.code, pause.reason.evidence], [code, 'it is dark (3 attempts)']);
+  });
+
+test('journals that a step which begins with its last checks has not acted yet', async () => {
+  const harness = await EngineHarness.create();
+  await harness.drive(executeStep(await harness.planStep({ preparesFirst: true }), harness.context));
+  assert.equal(harness.listEvents('step.started')[0]?.isPreparing, true);
+});
+
+test('does not act after a wait until the repeated checks have been answered', async () => {
+  const subject = await ScriptedStep.plan({
+    name: 'restart',
+    dependencies: ({ atS }) => (atS < 5 ? busyBackupServer : []),
+    verify: ({ count }) => count < 3 && failToConnect(),
+  });
+  await subject.execute();
+  assert.deepEqual([subject.listTimesS('verify'), subject.listTimesS('run')], [[5, 6, 7], [7]]);
 });

@@ -70,3 +70,27 @@ test('names a node that cannot be asked as unknown', async () => {
     /^pve3: it is unknown whether it has pve-qemu-kvm 10.1.2-4 .*--package pve-qemu-kvm$/,
   );
 });
+
+test('names a node that has only another of the rejected packages', async () => {
+  const rollback = { ...qemu, rejects: [...qemu.rejects, { package: 'qemu-server', version: '9.1.1' }] };
+  assert.deepEqual(await listWarnings(rollback, (world) => world.node('pve3').apt.installed.set('qemu-server', '9.1.1')), [
+    'pve3: it still has the rejected qemu-server 9.1.1; proxroll rollback pve3 --package qemu-server',
+  ]);
+});
+
+test('names a node that the run has already warned of for another reason', async () => {
+  const harness = await EngineHarness.create({ began: { rollback: qemu } });
+  harness.world.node('pve3').apt.installed.set('pve-qemu-kvm', '10.1.2-4');
+  await harness.record({ type: 'warned', subject: 'pve3', headline: 'its clock is slow', advice: 'check chrony' });
+  await harness.drive(warnOfNodesWithBadVersion(harness.context));
+  assert.deepEqual(
+    harness.context.state().warnings.map(({ advice }) => advice),
+    ['check chrony', 'proxroll rollback pve3 --package pve-qemu-kvm'],
+  );
+});
+
+test('asks no node in a run that is no rollback', async () => {
+  const harness = await EngineHarness.create();
+  await harness.drive(warnOfNodesWithBadVersion(harness.context));
+  assert.deepEqual(harness.commands, []);
+});
