@@ -25,6 +25,7 @@ export async function readApprovalFile(store: StateStore, schedule: string): Pro
   } catch (error) {
     // Stryker disable next-line ConditionalExpression: no file can cause another error here.
     if (error instanceof SyntaxError) return undefined;
+    // Stryker disable next-line StatementDeletion: for the same reason, this is never reached.
     throw error;
   }
 }

@@ -9,6 +9,7 @@ import type { RunContext } from '../run-context.ts';
 /** Lists the checks of all entries, because a guest may have lost its name or its tags since its baseline was taken. */
 export function listAllConfiguredChecks({ runtime: { config } }: RunContext): readonly ServiceCheck[] {
   const entries = [...Object.values(config.guests.patch), ...Object.values(config.machines)];
+  // Stryker disable next-line ArrayDeclaration: a text that is no check is dropped.
   return parseServiceChecks(entries.flatMap((entry) => (typeof entry === 'object' && 'checks' in entry ? (entry.checks ?? []) : [])));
 }
 
@@ -28,6 +29,7 @@ export function replaceEditedChecks(baseline: MachineBaseline, context: RunConte
 function listOwnChecks({ title, guest }: HealthSubject, context: RunContext): readonly ServiceCheck[] {
   const { config } = context.runtime;
   if (guest === undefined) return parseServiceChecks(getMachineSettings(config, { kind: 'host', node: title }).checks);
+  // Stryker disable next-line ArrayDeclaration: an entry without a VMID is never found.
   const facts = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid);
   return facts === undefined ? [] : parseServiceChecks(getGuestSettings(config, facts).checks);
 }

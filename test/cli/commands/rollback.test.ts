@@ -171,3 +171,10 @@ test('passes an accepted finding on to the plan and the service', async () => {
   assert.match(text, /Accepting pve2\/dkms\/r8168@6\.14\.11-4-pve for this run/);
   assert.match(requests.join(), /--accept pve2\/dkms\/r8168@6\.14\.11-4-pve/);
 });
+
+test('passes the reason on to the service', async () => {
+  const { program, call } = await create({ kernel: good, kernels: [bad] }, { startsService: true });
+  const { out } = await call('rollback pve2 --yes --reason INC-77');
+  assert.doesNotMatch(out, /"outcome"/);
+  assert.match((await program.calls(['history', '--json'])).out, /"startReason": "INC-77"/);
+});

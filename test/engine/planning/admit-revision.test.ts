@@ -4,6 +4,8 @@ import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import { admitConfiguredHooks, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../src/engine/planning/admit-revision.ts';
 import type { NodePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep, RestartCephStep, Step } from '../../../src/model/plan/step.ts';
+import { wholeRunSubject } from '../../../src/model/run/hook.ts';
+import { secretPlaceholder } from '../../../src/model/text/redact.ts';
 import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
 import { buildNodeStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../plan-builders.ts';
 import { EngineHarness } from '../harness.ts';
@@ -136,4 +138,39 @@ test('a pause for the packages of several machines says which machine gets which
   assert.equal(code, 'plan.moved');
   assert.equal(reason.headline, 'the pending updates on pve2 and ct 201 (dns) have changed since the plan was made');
   assert.equal(reason.evidence, 'pve2: added: -libold1; no longer pending: none; ct 201 (dns): added: nano=8.4-2; no longer pending: none');
+});
+
+test('drops a hook that has left the configuration from the plan, unless all its machines are done', async () => {
+  const planHook = (name: string, ...subjects: readonly string[]) => ({ name, before: ['/bin/note'], subjects });
+  const hooks = [planHook('kept', 'pve2'), planHook('removed', 'pve3', 'pve2'), planHook('finished', 'pve3')];
+  const harness = await createRun(buildTestPlan({ hooks }), {}, { hooks: { kept: { for: 'machines', before: '/bin/note' } } });
+  await harness.drive(admitConfiguredHooks(harness.context));
+  assert.deepEqual(harness.listEvents('plan.revised')[0]?.added, ['hook removed: no longer runs']);
+});
+
+test('pauses if a due "after" command has left the configuration, and gives it up only once that is accepted', async () => {
+  const harness = await createRun(buildTestPlan({ hooks: [{ name: 'mute', before: ['/bin/note'], subjects: ['pve2'] }] }));
+  const call = {
+    hook: 'mute',
+    phase: 'after',
+    subject: wholeRunSubject,
+    command: ['/bin/note', secretPlaceholder],
+    timeoutMs: 1000,
+  } as const;
+  await harness.recordChanges({ kind: 'hook', node: 'pve1', call });
+  const { code, reason } = await harness.driveToPause(admitConfiguredHooks(harness.context));
+  assert.deepEqual(
+    [code, reason.headline, reason.evidence],
+    [
+      'plan.moved',
+      'the run can no longer undo what a hook has done',
+      'hook mute: its "after" command is due for the run, but is no longer configured',
+    ],
+  );
+  assert.equal(harness.context.state().temporaryChanges.length, 1);
+  const accepted = (reason.acceptable ?? []).map((finding) => ({ ...finding, atMs: 0 }));
+  await harness.record({ type: 'run.resumed', node: 'pve1', bootId: 'b1', version: 'test', accepted });
+  await harness.drive(admitConfiguredHooks(harness.context));
+  assert.deepEqual(harness.context.state().temporaryChanges, []);
+  assert.equal(harness.listEvents('warned').at(-1)?.advice, 'undo what the hook did by hand');
 });

@@ -4,7 +4,12 @@ import { damageByKind } from '../../../sim/faults/restart-damage.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import type { RunContext } from '../../../src/engine/run-context.ts';
-import { compareWithBaseline, listConfiguredProbes, omitProbesInsideWithdrawnGuest, takeGuestBaseline } from '../../../src/engine/safety/health-probes.ts';
+import {
+  compareWithBaseline,
+  listConfiguredProbes,
+  omitProbesInsideWithdrawnGuest,
+  takeGuestBaseline,
+} from '../../../src/engine/safety/health-probes.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/steps/transient-errors.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { executeStep } from '../../../src/engine/steps/execute-step.ts';
+import type { MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
 import { StepNotAllowedError, StepNotStartedError } from '../../../src/engine/steps/transient-errors.ts';
 import { EngineHarness } from '../harness.ts';
 import { again, busyBackupServer, done, failToConnect, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
@@ -273,4 +274,15 @@ test('does not act after a wait until the repeated checks have been answered', a
   });
   await subject.execute();
   assert.deepEqual([subject.listTimesS('verify'), subject.listTimesS('run')], [[5, 6, 7], [7]]);
+});
+
+test('tells the handler that the step has run out of attempts, not of time', async () => {
+  const harness = await EngineHarness.create();
+  const limits: unknown[] = [];
+  const onTimeout: MachineStepHandler['onTimeout'] = (_step, evidence, _advice, limit) => {
+    limits.push(limit);
+    return { code: 'upgrade.deadline', reason: { headline: '', evidence, advice: '' } };
+  };
+  await harness.driveToPause(executeStep(await harness.planStep({ probe: async () => again, onTimeout }), harness.context));
+  assert.deepEqual(limits, ['attempts']);
 });

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pollUntilAnswered } from '../../../src/engine/steps/probe-step.ts';
+import { pollUntilAnswered, pollUntilSettled } from '../../../src/engine/steps/probe-step.ts';
 import { createStepExecution } from '../../../src/engine/steps/step-execution.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
+import type { Step } from '../../../src/model/plan/step.ts';
+import { patchRunStages } from '../../../src/stages/index.ts';
+import { buildNodeStep } from '../../plan-builders.ts';
+import { EngineHarness } from '../harness.ts';
 import { again, done, failToConnect, notYet, ScriptedStep, type Script } from '../scripted-step.ts';
 
 const guest = { guest: { kind: 'qemu', vmid: 102 } } as const;
@@ -128,4 +132,17 @@ test('warns after five minutes about an error that persists on a node, and says 
 test('withdraws a warning in the words of the failure that caused it', async () => {
   const probe: Script['probe'] = ({ atS }) => (atS < 60 ? failToConnect('pve2') : atS < 100 ? failToRead() : done);
   assert.equal((await listWarnings(100, { kind: 'upgrade', probe })).at(-1), 'it answers again');
+});
+
+test("watches the guests that the run holds at each probe of a machine's step, but not of a node's", async () => {
+  const calls: string[] = [];
+  const probe = async () => (calls.push('probe') < 3 ? notYet : done);
+  const { steps } = patchRunStages.nodes;
+  const harness = await EngineHarness.create({
+    nodes: { watchHeldConsumers: async () => void calls.push('watch'), steps: { ...steps, rejoin: { ...steps.rejoin, probe } } },
+  });
+  const poll = (step: Step) => harness.drive(pollUntilSettled(createStepExecution(step, harness.context), {}));
+  await poll(await harness.planStep({ probe }));
+  await poll(buildNodeStep('rejoin', { node: 'pve2' }));
+  assert.deepEqual(calls, ['watch', 'probe', 'watch', 'probe', 'probe']);
 });

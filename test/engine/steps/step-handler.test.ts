@@ -32,3 +32,11 @@ test('creates a machine step with the id and kind that journals store', () => {
     usuallyS: 90,
   });
 });
+
+test('says "in time" only if the step has reached its deadline', () => {
+  const onTimeout = createPauseOnTimeoutHandler('upgrade.deadline', (node, inTime) => `${node} did not finish${inTime}`, 'wait');
+  assert.deepEqual(
+    ([undefined, 'deadline', 'attempts'] as const).map((limit) => onTimeout({ node: 'nas' }, '', undefined, limit).reason.headline),
+    ['nas did not finish in time', 'nas did not finish in time', 'nas did not finish'],
+  );
+});

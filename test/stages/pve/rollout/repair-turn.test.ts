@@ -125,7 +125,7 @@ test('offers the rollback of each other node that runs the same kernel and has l
     on('pve2', bad),
     on('pve3', bad),
     on('pve4', good),
-    node('pve5', { online: false, host: { answered: false, why: 'no route' } }),
+    node('pve5', { online: false, host: { answered: false, code: 'unreachable', why: 'no route' } }),
     node('pve6', { online: false, facts: { kernel: unknownValue('no answer') } }),
     on('pve7', bad),
   ];
