@@ -33,7 +33,6 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/canary.ts',
   ],
   extraTests: {
-    'stages/pve/steps/canary': ['test/stages/pve/canary-trials.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
     'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],

@@ -172,7 +172,7 @@ test('uses the cache from 32 guests on, and does not search after it has read a 
 test('reads each file of a large cluster once', async () => {
   const { world, poll, listReadFiles } = await createCluster(201);
   for (const guest of world.guests.all) guest.lock = 'backup';
-  await poll();
+  assert.equal((await poll()).filter(({ config }) => config.known).length, 201);
   assert.equal(listReadFiles().length, 201);
 });
 
@@ -198,7 +198,7 @@ test('asks again for a changed file that was empty', async () => {
   getGuest(100).lock = 'backup';
   harness.faults.arm({ command: '100.conf', does: prints('') });
   assert.notEqual((await pollGuest(100))?.config.known, true);
-  assert.equal((await pollGuest(100))?.lock, 'backup');
+  assert.equal((await pollGuest(100))?.config.known, true);
 });
 
 test('reads the file of a guest that is listed on another node with the same version', async () => {

@@ -1,8 +1,11 @@
+import { decideAfterDrainOperation } from '../../../../src/stages/pve/guest-decisions/after-drain-operation.ts';
 import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
 import type { FailedGuestOperation, GuestOperationResult } from '../../../../src/stages/pve/guest-decisions/situation.ts';
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import { node } from '../../../builders.ts';
 import {
+  buildDrainSituation,
   change,
   earlierPause,
   failed,
@@ -343,3 +346,30 @@ testDecisions([
   ['and after an earlier pause', { guests, journal: [...movedBack, pausedAt(4.5)] }, `${failedOnTarget} ...`],
   ['it is tried again once the user has resumed the run', { guests, journal: [...movedBack, pausedAt(3)] }, ...migrates(101, 'pve2')],
 ]);
+
+function decideAfter(given: Given, result: GuestOperationResult) {
+  const situation = buildDrainSituation(given);
+  return decideAfterDrainOperation(situation.run.guests.at(-1) ?? assert.fail('no operation'), result, situation);
+}
+
+test('forgets a guest that was deleted during its operation', () => {
+  const deleted = stayed({ isDeleted: true });
+  const change = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1', to: 'pve2' };
+  assert.deepEqual(decideAfter(migrationFailed, deleted), [
+    { kind: 'journal', event: { type: 'change.reverted', change, detail: 'the guest no longer exists', gone: true } },
+  ]);
+  assert.deepEqual(decideAfter({ journal: [operation('live-migration 101 pve1 pve2', 'failed')] }, deleted), []);
+});
+
+test('keeps the uid of a guest when it replaces its change', () => {
+  const readUids = (given: Given, result: GuestOperationResult) =>
+    decideAfter(given, result).flatMap((action) =>
+      action.kind === 'journal' && action.event.type === 'change.made' && 'vmid' in action.event.change ? [action.event.change.uid] : [],
+    );
+  const started = [change('guest-stopped', 101, 'pve1', { uid: 'aaaa' }), operation('start 101 pve2', 'arrived')];
+  const timedOut = operation('restart-migration 201 pve1 pve2', 'timed-out');
+  const stillUp = stayed({ refusal: 'still-up' });
+  assert.deepEqual(readUids({ journal: started }, arrived('pve2')), ['aaaa']);
+  assert.deepEqual(readUids({ journal: [change('guest-moved', 201, 'pve1', { to: 'pve2', uid: 'bbbb' }), timedOut] }, stillUp), ['bbbb']);
+  assert.deepEqual(readUids({ journal: [timedOut] }, stillUp), [undefined]);
+});

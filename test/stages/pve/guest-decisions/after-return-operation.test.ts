@@ -10,6 +10,7 @@ import {
   changed,
   failed,
   leftDown,
+  minutesAgo,
   movedAway,
   neverRan,
   offline,
@@ -190,3 +191,23 @@ test('moves a container again only if SSH failed before it was stopped', () => {
     ['later', 'later', 'later', 'stays'],
   );
 });
+
+const startedAway = [...operated(5, 'halt', 'pve2'), ...operated(1, 'start', 'pve2')];
+
+testRows<World>(
+  [
+    [
+      'a guest that was started as a fallback is no longer reported as stopping',
+      { journal: [...movedAway(101, { askedAtMs: minutesAgo(5) }), ...startedAway], attempts: fallingBack },
+      'record guest-moved 101 home=pve1 to=pve2',
+      'skip 101: pve1 is full',
+    ],
+    [
+      'a fallback start records nothing for a guest without a change',
+      { journal: startedAway, attempts: fallingBack },
+      'skip 101: pve1 is full',
+    ],
+    ['the failed shutdown of a consumer is not counted twice', { journal: [...shutDown(), ...operated(1, 'shutdown', 'pve1', failed)] }],
+  ],
+  (world) => summariseActions(decide(world)),
+);

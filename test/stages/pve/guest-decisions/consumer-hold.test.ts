@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PauseError } from '../../../../src/model/run/pause.ts';
-import { stopBootedConsumers } from '../../../../src/stages/pve/guest-decisions/consumer-hold.ts';
+import { listHeldConsumers, stopBootedConsumers } from '../../../../src/stages/pve/guest-decisions/consumer-hold.ts';
 import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
 import { volume } from '../../../builders.ts';
 import { drainStep } from './drain-table.ts';
@@ -130,4 +130,21 @@ for (const [code, stops] of [
 test('a drain that is asked to pause first shuts the consumer down', () => {
   const situation = situate({ ...held, facts: { ...held.facts, request: () => 'pause' } });
   assert.deepEqual(summariseActions(decideGuestActions({ goal: 'off-node', step: drainStep }, situation).actions), stopsAgain);
+});
+
+test('counts only the failed shutdowns since the consumer was stopped', () => {
+  const earlier = [...operated(90, 'shutdown', 'pve1', failed), ...operated(80, 'shutdown', 'pve1', failed)];
+  const journal = [...earlier, changed(60, 'guest-stopped', 101, { onBehalfOf: 'pve2' }), ...openRequest];
+  assert.deepEqual(summariseActions(stopBootedConsumers(situate({ ...held, journal }))?.actions ?? []), stopsAgain);
+});
+
+test('finds the consumer in the current list of guests, and ignores it if it is gone', () => {
+  const { cachedCluster } = situate(held);
+  const decide = (...guests: NonNullable<World['guests']>) =>
+    summariseActions(stopBootedConsumers(situate({ ...held, cachedCluster, guests }))?.actions ?? []);
+  assert.deepEqual([decide(server, on('pve1')), decide(server)], [stopsAgain, []]);
+});
+
+test('holds no consumer for a server that has been deleted', () => {
+  assert.deepEqual(listHeldConsumers(situate({ ...held, guests: [on('pve1')] })), []);
 });

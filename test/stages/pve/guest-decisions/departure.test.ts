@@ -1,3 +1,4 @@
+import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
 import { listReadyCapacityMoves } from '../../../../src/stages/pve/guest-decisions/departure.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,6 +8,7 @@ import { gib } from '../../../../src/model/text/format.ts';
 import {
   buildDrainSituation,
   change,
+  drainStep,
   failed,
   findsTarget,
   haWith,
@@ -257,3 +259,40 @@ const capacityMoves: readonly (readonly [title: string, given: Given, isReady: b
 for (const [title, given, isReady] of capacityMoves)
   test(`a move that frees capacity is ${isReady ? 'ready' : 'left out'} ${title}`, () =>
     assert.equal(listReadyCapacityMoves('pve1', buildDrainSituation(given)).length, isReady ? 1 : 0));
+
+const needsNewQemu = {
+  guests: [on('pve1', 101, { configFacts: { machine: 'pc-q35-10.0' } })],
+  attempts: { 101: { blockedSinceMs: 0 } },
+};
+const silent = (name: string) => node(name, { online: false, host: { answered: false, code: 'unreachable', why: 'no route' } });
+
+for (const [what, nodes, remedy] of [
+  [
+    'all nodes that answer are too old',
+    [withOlderQemu('pve2'), silent('pve3')],
+    /^give another node the same pve-manager and QEMU as pve1, /,
+  ],
+  ['only one node is too old', [withOlderQemu('pve2'), withMemory('pve3', 1)], /^free up capacity on another node, /],
+  ['no node answers', [silent('pve2'), silent('pve3')], /^free up capacity on another node, /],
+] as const)
+  test(`the pause for a guest without a target fits the cause if ${what}`, () => {
+    const { actions } = decideGuestActions({ goal: 'off-node', step: drainStep }, buildDrainSituation({ ...needsNewQemu, nodes }));
+    const [pause] = actions.flatMap((action) => (action.kind === 'remember' ? (action.update.pause ?? []) : []));
+    assert.match(pause?.reason.advice ?? '', remedy);
+  });
+
+const ignoredByHa = (home: string) => ({
+  ...shutdown,
+  journal: [change('ha-stopped', 101, home, { requested: 'started', keepsRunning: true })],
+});
+
+testDecisions([
+  [
+    'a guest that HA only ignored so far is journaled as stopped',
+    ignoredByHa('pve1'),
+    ...passesGate(101),
+    'record ha-stopped vm 101 home=pve1 requested=started',
+    'shutdown 101 pve1>pve1',
+  ],
+  ['such a record for another node is replaced', ignoredByHa('pve2'), ...shutsDown(101)],
+]);

@@ -251,3 +251,46 @@ testDecisions([
     'wait: still on pve1: vm 100 (nas), locked (backup)',
   ],
 ]);
+
+const oneExtraMove = { config: { limits: { moves_at_once: 1, moves_per_target: 2, extra_moves: 1 } } };
+const policies = { 101: 'shutdown', 102: 'shutdown', 103: 'shutdown' };
+const twoShutdowns = {
+  ...oneExtraMove,
+  policies,
+  journal: [operation('shutdown 101 pve1'), operation('shutdown 102 pve1')],
+  ...polled(101, 102),
+};
+const oneMigration = { ...oneExtraMove, journal: [migrating101], ...polled(101), cluster: { maxWorkers: 4 } };
+
+/** The running operations hold the regular slot. */
+const otherSlots: readonly (readonly [title: string, given: Given, next: string])[] = [
+  ['a container leaves beside a migration', { ...oneMigration, guests: [vm101, on('pve1', 201)] }, 'restart-migration 201'],
+  ['a second VM waits', { ...oneMigration, guests: [vm101, vm102] }, 'no slot'],
+  ['a third shutdown uses a free worker', { ...twoShutdowns, guests: [vm101, vm102, vm103], cluster: { maxWorkers: 3 } }, 'shutdown 103'],
+  ['a third shutdown waits for a worker', { ...twoShutdowns, guests: [vm101, vm102, vm103], cluster: { maxWorkers: 2 } }, 'no slot'],
+];
+
+for (const [title, given, next] of otherSlots)
+  test(title, () => {
+    const { actions, outcome } = decideGuestActions({ goal: 'off-node', step: drainStep }, buildDrainSituation(given));
+    const begun = actions.flatMap((action) => (action.kind === 'start-operation' ? [`${action.how} ${action.guest.vmid}`] : []));
+    const hasNoSlot = outcome?.kind === 'waiting' && outcome.queue?.hasFreeSlot === false;
+    assert.deepEqual(hasNoSlot ? ['no slot'] : begun, [next]);
+  });
+
+test('asks a node that the cluster lists as offline, because its guests are still listed', () => {
+  const silence = new Error('pve1 does not answer');
+  const boot = (): never => {
+    throw silence;
+  };
+  const situation = buildDrainSituation({ guests: [vm101], nodes: [node('pve1', { online: false })], facts: { boot } });
+  assert.throws(() => decideGuestActions({ goal: 'off-node', step: drainStep }, situation), silence);
+});
+
+testDecisions([
+  [
+    'a drain of HA guests does not journal the guests that stay',
+    { guests: [vm101], policies: { 101: 'leave' }, step: { ...drainStep, onlyHa: true } },
+    'reached yes=true...',
+  ],
+]);

@@ -10,6 +10,7 @@ import {
   type GuestState,
 } from '../../../../src/stages/pve/guest-decisions/guest-state.ts';
 import {
+  buildChange,
   changed,
   failed,
   leftDown,
@@ -203,4 +204,15 @@ test('tells which operations leave a guest down in the middle of a move', () => 
     ...operated(3, 'shutdown', 'pve1'),
   ];
   assert.deepEqual(buildSituation({ journal }).run.guests.map(causedGuestDowntime), [true, true, true, true, false, false, false]);
+});
+
+test('a rollback knows of a shutdown that the run before it has asked for, until it has an operation of its own', () => {
+  const details = { askedAtMs: minutesAgo(3) };
+  const read = (...later: readonly PastEvent[]) => {
+    const situation = buildSituation({ journal: [changed(2, 'guest-moved', 101, details), ...later] });
+    return [describeState(deriveGuestState(situation, 101)), isTakenDownByRun(buildChange('guest-moved', 101, details), situation)];
+  };
+  assert.deepEqual(read(), ['stopping on pve2 for 3 min, delivered, then mid-move: move', true]);
+  const [state, isDown] = read(...operated(1, 'start', 'pve2'));
+  assert.deepEqual([String(state).startsWith('stopping'), isDown], [false, false]);
 });

@@ -5,6 +5,7 @@ import { unknownValue } from '../../../../src/model/query-result.ts';
 import {
   describeActiveHaMoves,
   describePendingHaContainerStart,
+  isWithdrawalInTime,
   mustWatchServers,
 } from '../../../../src/stages/pve/guest-decisions/ha-evacuation.ts';
 import { service } from '../../../builders.ts';
@@ -172,3 +173,12 @@ test('servers are watched only while an unread request would restart an idle one
   const verdicts = [idle, read, gated('wait'), maintenance({})].map((given) => mustWatchServers('pve1', buildDrainSituation(given)));
   assert.deepEqual(verdicts, [true, false, false, false]);
 });
+
+for (const [what, ha, expected] of [
+  ['has not read the request', haWith([], { pve1: {} }), [true, true]],
+  ['has read the request', haWith([], { pve1: { maintenanceRequested: true } }), [false, true]],
+  ['has begun the maintenance', haWith([]), [false, false]],
+  ['cannot be asked', unknownValue('timeout'), [false, false]],
+] as const)
+  test(`decides whether a pause or a cancellation may still withdraw the request if the HA manager ${what}`, () =>
+    assert.deepEqual([isWithdrawalInTime('pve1', 'pause', ha), isWithdrawalInTime('pve1', 'cancel', ha)], expected));

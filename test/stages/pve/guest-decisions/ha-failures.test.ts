@@ -4,6 +4,7 @@ import type { ClusterTask } from '../../../../src/clients/proxmox/pvesh.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import {
   describeFailedHaMove,
+  findGuestAbandonedByHa,
   findHaContainerStuckStopped,
   findHaGuestStuckOnLock,
   findHaMoveThatKeepsFailing,
@@ -159,3 +160,19 @@ test('only failed migrations of the guest since the start of the step count', ()
   assert.deepEqual(list(stepStarted('drain', 10)), ['at the start', 'not OK']);
   assert.deepEqual(list(stepPlanned('drain')), ['before', 'at the start', 'not OK']);
 });
+
+const failedStart = (type: string, node: string): ClusterTask => ({ ...task(type, 101, 'start failed'), node });
+
+for (const [what, node, patched, tasks, isBlamed] of [
+  ['a VM has failed to start on a patched node', 'pve2', 'pve2', [failedStart('qmstart', 'pve3'), failedStart('qmstart', 'pve2')], true],
+  ['a container has failed to start on a patched node', 'pve2', 'pve2', [failedStart('vzstart', 'pve2')], true],
+  ['the guest has only failed to start elsewhere', 'pve2', 'pve2', [failedStart('qmstart', 'pve3')], false],
+  ['the node is not patched', 'pve2', 'pve3', [failedStart('qmstart', 'pve2')], false],
+  ['it is the node that is being drained', 'pve1', 'pve1', [failedStart('qmstart', 'pve1')], false],
+] as const)
+  test(`${isBlamed ? 'blames' : 'does not blame'} the node of an abandoned guest if ${what}`, () => {
+    const journal = [[[30, { type: 'node.done', node: patched, packages: 1, rebooted: true, left: [] }]]] as const;
+    const situation = buildDrainSituation({ ...withTasks([on(node, 101, { ...inError, ...stopped })], tasks), journal });
+    const { failedGuests, failedOn } = findGuestAbandonedByHa(drainStep, situation)?.draft ?? assert.fail('no pause');
+    assert.deepEqual([failedGuests, failedOn], isBlamed ? [[101], 'pve2'] : [undefined, undefined]);
+  });

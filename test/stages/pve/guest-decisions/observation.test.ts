@@ -50,3 +50,12 @@ test('names a missing fact that is asked for outside a decision', () => {
 test('passes on any other error of a decision', () => {
   assert.throws(() => tryDecision(() => assert.fail('a bug')), { message: 'a bug' });
 });
+
+test('spends no stack trace on a missing fact, and leaves those of other errors alone', () => {
+  const { stackTraceLimit } = Error;
+  assert.throws(
+    () => createObservation(new Map()).location(101),
+    ({ stack = '' }: Error) => !stack.includes('\n'),
+  );
+  assert.equal(Error.stackTraceLimit, stackTraceLimit);
+});

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
 import {
-  findNodeWhereStartFailed,
+  describeFailedStart,
   findFallbackNodeAfterFailedStart,
+  findNodeWhereStartFailed,
+  findOnlineFallbackNode,
   getFirstGuestOperation,
+  hasFailedOnTarget,
 } from '../../../../src/stages/pve/guest-decisions/offline-move.ts';
 import { node } from '../../../builders.ts';
-import { change, failed, on, operation, reports, stopped, testDecisions, type Given } from './drain-table.ts';
+import { buildDrainSituation, change, failed, on, operation, reports, stopped, testDecisions, type Given } from './drain-table.ts';
 
 /** Builds moves from descriptions such as `halt pve2` or `offline-migration pve2 pve3`, each with its result. */
 function moves(...operations: readonly (readonly [words: string, end: 'arrived' | 'stayed' | 'never-ran'])[]): readonly GuestMove[] {
@@ -191,3 +195,41 @@ testDecisions([
     'start 201 pve2>pve2',
   ],
 ]);
+
+test('blames the target only if the last operation has failed there for a reason that may lie with it', () => {
+  const failedStart = moves(...sent, ['start pve3', 'stayed']);
+  const suspect = failedStart.map((move) => (move.how === 'start' ? { ...move, targetError: 'no bridge' } : move));
+  assert.deepEqual(
+    [
+      hasFailedOnTarget(suspect, 'pve3'),
+      hasFailedOnTarget(suspect, 'pve1'),
+      hasFailedOnTarget(failedStart, 'pve3'),
+      hasFailedOnTarget([], 'pve3'),
+    ],
+    [true, false, false, false],
+  );
+});
+
+/** VM 101 has failed to start on pve2, which has newer versions than its source pve1. */
+function buildFailedStart(...guests: NonNullable<Given['guests']>) {
+  const newer = node('pve2', { facts: { versions: knownValue({ 'pve-manager': '9.3.1', 'pve-qemu-kvm': '11.1.3-1' }) } });
+  return buildDrainSituation({
+    ...downOn('pve2', offlineMigration('arrived'), operation('start 101 pve2', 'failed')),
+    nodes: [newer],
+    guests,
+  });
+}
+
+test('does not send a guest back to a node whose versions are too old for it, and says why', () => {
+  const tooNew = on('pve2', 101, { ...stopped, configFacts: { uid: 'aaaa', machine: 'pc-q35-11.1' } });
+  const situation = buildFailedStart(on('pve2', 100), tooNew);
+  assert.equal(findOnlineFallbackNode(101, 'pve2', situation), undefined);
+  assert.match(
+    describeFailedStart(101, 'pve2', 'no bridge', situation),
+    /^pve2: no bridge; it cannot go back to pve1: its machine version is pc-q35-11\.1, .* QEMU 10\.0\.2-4; it has a uid, /,
+  );
+});
+
+test('mentions no versions if they allow the guest to go back', () => {
+  assert.equal(describeFailedStart(101, 'pve2', 'no bridge', buildFailedStart(on('pve2', 101, stopped))), 'pve2: no bridge');
+});

@@ -27,7 +27,9 @@ import {
   revertStep,
   shutDown,
   since,
+  task,
   testReturns,
+  testRows,
   timedOut,
   type World,
 } from './rounds.ts';
@@ -578,3 +580,73 @@ test('tells the gate which guests are about to start, and that the move is optio
     { starting: [102, 103], leavingMaintenance: undefined, isOptional: true },
   ]);
 });
+
+// Extra moves of containers.
+const arrived = (how: 'restart-migration' | 'live-migration', route = 'pve2>pve1', ago = 0) => operated(ago, how, route, 'arrived', 202);
+/** VM 101 holds the only regular slot, and guest 201 is waiting. */
+const besideMigration = (earlier: readonly PastEvent[], waiting = movedAway(201), guest = on('pve2', 201)): World => ({
+  journal: [...operated(90, 'halt', 'pve3', 'arrived', 203), ...migratingHome(), ...waiting, ...earlier],
+  guests: [on('pve2'), guest],
+  config: { limits: { moves_at_once: 1, moves_per_target: 1, extra_moves: 1 } },
+});
+const containerBack = arrived('restart-migration');
+
+testRows<World>(
+  [
+    ['uses an extra move once a container has started on the node', besideMigration(containerBack), 'moves 201'],
+    ['uses no extra move before that', besideMigration([]), 'no slot'],
+    ['uses no extra move after a live migration', besideMigration(arrived('live-migration')), 'no slot'],
+    ['uses no extra move after a move to another node', besideMigration(arrived('restart-migration', 'pve2>pve3')), 'no slot'],
+    ['uses no extra move after a move of an earlier process', besideMigration(arrived('restart-migration', 'pve2>pve1', 5)), 'no slot'],
+    ['uses no extra move after a failed one', besideMigration(operated(0, 'restart-migration', 'pve2>pve1', failed, 202)), 'no slot'],
+    ['uses no extra move for a VM', besideMigration(containerBack, movedAway(102), on('pve2', 102)), 'no slot'],
+    ['uses no extra move for a start', besideMigration(containerBack, shutDown(201), on('pve1', 201, down)), 'no slot'],
+    [
+      'uses no extra move for a container that has made room',
+      besideMigration(containerBack, movedAway(201, { home: 'pve3', onBehalfOf: 'pve1' })),
+      'no slot',
+    ],
+  ],
+  (world) => {
+    const { actions, outcome } = playReturn(world);
+    const moves = actions.flatMap((action) => (action.kind === 'start-operation' ? [`moves ${action.guest.vmid}`] : []));
+    return moves.length > 0 || outcome.kind !== 'waiting' ? moves : [outcome.queue?.hasFreeSlot === true ? 'a free slot' : 'no slot'];
+  },
+);
+
+const pauseAsked = { request: () => 'pause' as const };
+
+testRows<World>(
+  [
+    [
+      'a pause names the guests that are not back',
+      { ...twoAway, facts: pauseAsked },
+      'paused while returning guests to pve1; not back yet: vm 101, vm 102',
+    ],
+    [
+      'a pause names what the HA manager is still doing',
+      { ...returning, facts: pauseAsked },
+      `paused while returning guests to pve1; ${stillMoving}`,
+    ],
+  ],
+  (world) => {
+    const { outcome } = playReturn(world);
+    return outcome.kind === 'error' && outcome.error instanceof PauseError ? [outcome.error.reason.evidence] : [];
+  },
+);
+
+testReturns([
+  [
+    'blames the patched node for an HA guest that the HA manager has given up there',
+    {
+      ...returning,
+      guests: [on('pve1', 101, { ...managed, ...down })],
+      service: { state: 'error' },
+      tasks: [{ ...task('qmstart', 5, 101, 'start failed'), node: 'pve1' }],
+      facts: { taskFailure: () => ({ why: 'start failed', isTransient: false }) },
+    },
+    progressed,
+    'request pause guest.lost',
+    'pause: vm 101 is not running, and the HA manager has stopped trying to start it on pve1',
+  ],
+]);

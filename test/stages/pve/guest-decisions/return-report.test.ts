@@ -4,6 +4,7 @@ import { formatRevertCommand } from '../../../../src/model/run/temporary-change.
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import type { WaitingOutcome } from '../../../../src/stages/pve/guest-decisions/actions.ts';
 import { assessReturn, reportStrandedGuests } from '../../../../src/stages/pve/guest-decisions/return-report.ts';
+import { failedOnTarget } from './return-failure-events.ts';
 import {
   changed,
   maintenanceBegan,
@@ -181,4 +182,17 @@ test("gives the start command for a consumer only together with its server's pre
   const held = { precondition: 'restart vm 100' };
   assert.deepEqual(listCommands(held), ['first restart vm 100; only then: on pve1: qm start 101', 'on pve1: qm start 102']);
   assert.deepEqual(listCommands(held, {}), ['on pve1: qm start 101', 'on pve1: qm start 102']);
+});
+
+test('is not done if the failures of its guests call for a pause, although they have been reported', () => {
+  const stranded = [101, 102].flatMap((vmid) => [...movedAway(vmid), ...failedOnTarget(vmid)]);
+  const reports = [101, 102].map((vmid): PastEvent => [
+    0,
+    { type: 'warned', subject: `vm ${vmid}`, headline: 'h', advice: 'a', stays: 'pve2' },
+  ]);
+  assert.deepEqual(assessReturn(returnStep, undefined, situate({ journal: [...stranded, ...began, ...reports] })), {
+    yes: false,
+    evidence: 'vm 101, vm 102 cannot migrate to pve1',
+    again: true,
+  });
 });

@@ -1,9 +1,11 @@
 import type { MachineStep } from '../../../../src/model/plan/step.ts';
-import { unknownValue } from '../../../../src/model/query-result.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import type { TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import { listChangesToRevert, recordManuallyStoppedGuests } from '../../../../src/stages/pve/guest-decisions/return-review.ts';
-import { node, volume } from '../../../builders.ts';
+import { emptyPackageSet, node, volume } from '../../../builders.ts';
 import {
   askHaToMove,
+  buildChange,
   changed,
   down,
   failed,
@@ -20,10 +22,12 @@ import {
   on,
   operated,
   pause,
+  playRound,
   returnStep,
   shutDown,
   since,
   situate,
+  summarise,
   summariseActions,
   task,
   testReturns,
@@ -465,4 +469,51 @@ testReturns([
     'warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | once the guest has shut down, on pve1: qm start 101',
     ...isRunning,
   ],
+]);
+
+const startedAway = operated(5, 'start', 'pve2');
+const noout: TemporaryChange = { kind: 'noout', node: 'pve1' };
+const lateShutdowns = [noout, buildChange('guest-moved')];
+
+testRows<readonly [openShutdowns: readonly TemporaryChange[] | undefined, journal: readonly PastEvent[]]>(
+  [
+    ['a rollback does not stop a guest again whose last shutdown was late', [lateShutdowns, startedAway], ...notAgain],
+    [
+      'a rollback moves that guest if it never had to be started',
+      [lateShutdowns, operated(5, 'start', 'pve2', failed)],
+      ...moveHome(),
+      waiting,
+    ],
+    [
+      'a rollback moves a guest if only another one was late',
+      [[noout, buildChange('guest-moved', 102)], startedAway],
+      ...moveHome(),
+      waiting,
+    ],
+    ['a rollback without open shutdowns moves a guest that it has started', [undefined, startedAway], ...moveHome(), waiting],
+  ],
+  ([openShutdowns, journal]) => {
+    const situation = situate({ guests: [on('pve2')], journal: [...movedAway(), ...journal] });
+    const rollback = { kind: 'kernel', node: 'pve1', from: '2-pve', to: '1-pve', rejects: [], runsPreviousKernel: true } as const;
+    const run = { ...situation.run, rollback: openShutdowns === undefined ? rollback : { ...rollback, openShutdowns } };
+    return summarise(playRound({ goal: 'home', step: returnStep }, { ...situation, run }));
+  },
+);
+
+/** The guest needs QEMU 11.1, and pve1 has 10.0. */
+function withPendingQemu(to: string): World {
+  const pending = knownValue({ ...emptyPackageSet, changes: [{ name: 'pve-qemu-kvm', from: '10.0.2-4', to, origin: 'Proxmox' }] });
+  const nodes = [node('pve1', { facts: { pending } }), node('pve2'), node('pve3')];
+  return { guests: [on('pve2', 101, { configFacts: { machine: 'pc-q35-11.1' } })], journal: movedAway(), cluster: { nodes } };
+}
+const tooOld = 'it cannot migrate back to pve1: its machine version is pc-q35-11.1, but that node only has QEMU 10.0.2-4';
+
+testReturns([
+  [
+    'keeps the move open if the updates of its node will let the guest return',
+    withPendingQemu('11.1.3-1'),
+    `skip 101: until pve1 is patched, ${tooOld}`,
+    'reached',
+  ],
+  ['makes the move permanent if they will not', withPendingQemu('10.1.2-1'), `close 101: ${tooOld} staysOn=pve2`, 'reached'],
 ]);

@@ -3,15 +3,19 @@ import { test } from 'node:test';
 import type { NetworkShare } from '../../../../src/model/cluster/mounts.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import type { GuestOperation } from '../../../../src/model/run/event.ts';
 import { config, guest, clusterState, storage, volume } from '../../../builders.ts';
 import {
-  isGuestReadyToEvacuate,
   isGuestNextInStartOrder,
+  isGuestReadyToEvacuate,
+  isHeldByStartDelay,
   needsUnavailableShare,
   needsUnavailableSharedStorage,
+  omitShutdownsBehindRefusal,
   sortGuestsByMemoryDescending,
 } from '../../../../src/stages/pve/guest-decisions/start-order.ts';
-import { buildSituation } from './situations.ts';
+import { failed, justUnder, operated } from './rounds.ts';
+import { buildSituation, type PastEvent } from './situations.ts';
 
 const stopped = config({ guests: { by_tag: { stop: 'shutdown', dies: 'leave' } } });
 const mover = guest(101);
@@ -121,3 +125,61 @@ for (const [title, shares, expected] of shareWaits)
 
 test('does not query the node for a guest without shares', () =>
   assert.equal(needsUnavailableShare(mover, clusterState(), buildSituation()), false));
+
+const alsoLast = guest(107, { tags: ['stop'] });
+
+const refusals: readonly (readonly [
+  title: string,
+  left: readonly GuestFacts[],
+  failures: readonly GuestOperation[],
+  queued: readonly number[],
+])[] = [
+  ['asks no further guest to shut down after one has refused', [last, alsoLast, leaving], ['halt', 'shutdown'], [104, 106]],
+  ['asks all guests if one has only failed to migrate', [last, alsoLast], ['live-migration'], [104, 107]],
+  ['asks all guests while the one that has refused waits for them', [last, alsoLast, mover], ['shutdown'], [104, 107, 101]],
+];
+for (const [title, left, failures, queued] of refusals)
+  test(title, () => {
+    const attempts = { 104: { failures: failures.map((how) => ({ how, to: 'pve1', why: 'it timed out' })) } };
+    const situation = { ...buildSituation({ attempts }), config: stopped };
+    assert.deepEqual(
+      omitShutdownsBehindRefusal(left, left, clusterState(), situation).map(({ vmid }) => vmid),
+      queued,
+    );
+  });
+
+const slow = (vmid: number, overrides: Parameters<typeof guest>[1] = {}) =>
+  guest(vmid, { ...overrides, configFacts: { startDelayS: 120, ...overrides.configFacts } });
+const startedAgo = (minutes: number, vmid = 101) => operated(minutes, 'start', 'pve1', 'arrived', vmid);
+const waiting = slow(105, { configFacts: { startOrder: 5 } });
+
+/** Guest 105 is waiting to start. */
+const delays: readonly (readonly [what: string, other: GuestFacts, journal: readonly PastEvent[] | 'is waiting', isHeld: boolean])[] = [
+  [
+    'started within its delay',
+    slow(101),
+    [...operated(60, 'shutdown', 'pve1'), ...operated(9, 'start', 'pve1', failed), ...startedAgo(justUnder(2))],
+    true,
+  ],
+  ['started before its delay', slow(101), startedAgo(2), false],
+  ['started without a delay', guest(101), startedAgo(0), false],
+  ['started on another node', slow(101, { node: 'pve2' }), startedAgo(1), false],
+  ['failed to start', slow(101), operated(1, 'start', 'pve1', failed), false],
+  ['has migrated to the node', slow(101), operated(1, 'live-migration', 'pve2>pve1'), false],
+  ['the run has not touched', slow(101), [], false],
+  ['is waiting with a lower VMID', slow(101, { configFacts: { startOrder: 5 } }), 'is waiting', true],
+  ['is waiting with a lower VMID and no delay', guest(101, { configFacts: { startOrder: 5 } }), 'is waiting', false],
+  ['is waiting with a lower VMID and a later start order', slow(101, { configFacts: { startOrder: 6 } }), 'is waiting', false],
+  ['is waiting with a higher VMID', slow(109, { configFacts: { startOrder: 5 } }), 'is waiting', false],
+];
+for (const [what, other, journal, isHeld] of delays)
+  test(`a start is ${isHeld ? '' : 'not '}held back by a guest that ${what}`, () => {
+    const guests = [other, waiting];
+    const situation = buildSituation({ cluster: clusterState({ guests }), journal: journal === 'is waiting' ? [] : journal });
+    assert.equal(isHeldByStartDelay(waiting, journal === 'is waiting' ? guests : [waiting], situation), isHeld);
+  });
+
+test('a guest that is started again does not wait for its own delay', () => {
+  const situation = buildSituation({ cluster: clusterState({ guests: [waiting] }), journal: startedAgo(1, 105) });
+  assert.equal(isHeldByStartDelay(waiting, [], situation), false);
+});

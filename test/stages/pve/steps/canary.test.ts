@@ -15,12 +15,12 @@ const repair = 'repair it, then: proxroll resume';
 const guests = `
 nodes: { pve2: { pending: [{ name: pve-qemu-kvm, from: 10.1.2-4, to: 10.2.1-1 }] } }
 guests:
-  120: { name: probe, on: pve2, config: { agent: '1' }, inside: {} }
+  120: { name: probe, on: pve2, config: { agent: '1' }, inside: { address: 10.99.7.20, services: [nginx.service] } }
   121: { kind: lxc, name: dns, on: pve2 }`;
 
 /** The canary is vm 120 (probe), or ct 121 (dns). Both are on pve2. */
-async function createTrial(vmid: 120 | 121 = 120, options: HarnessOptions = {}) {
-  const harness = await EngineHarness.fromScenario(guests, options);
+async function createTrial(vmid: 120 | 121 = 120, options: HarnessOptions = {}, yaml = '') {
+  const harness = await EngineHarness.fromScenario(`${guests}\n${yaml}`, options);
   const canary =
     vmid === 120 ? ({ vmid, kind: 'qemu', title: 'vm 120 (probe)' } as const) : ({ vmid, kind: 'lxc', title: 'ct 121 (dns)' } as const);
   const updates = [qemu, { name: 'qemu-server', version: '99' }];
@@ -240,4 +240,31 @@ test('a timeout blames the updates only if a probe has seen the canary fail', as
     [repair, 'wait', undefined].map((advice) => formatPause(canaryHandler.onTimeout(step, 'e', advice) as PauseError)),
     ['canary.failed: e | repair it []', 'canary.not-tried: e | wait []', 'canary.not-tried: e | fix the cause []'],
   );
+});
+
+test('makes the restart depend on the quorum if the canary is the QDevice', async () => {
+  const { listDependencies } = await createTrial(120, {}, 'quorum: { qdevice: { on: 120 } }');
+  assert.match(JSON.stringify(await listDependencies()), /"kind":"quorum/);
+});
+
+test('does not pass a canary that was never restarted', async () => {
+  const { probe } = await createTrial();
+  assert.equal((await probe()).yes, false);
+});
+
+test('recognises the restart by the start of the step, whatever was journaled since', async () => {
+  const { harness, run, probe, recordBaseline } = await createTrial();
+  await run();
+  await harness.advance(600_000);
+  await recordBaseline(['guest-agent', 'tcp://:80'], 'pve2', { address: '10.99.7.20' });
+  assert.deepEqual(await probe(), { yes: true, detail: 'vm 120 (probe) passes guest-agent, tcp://:80' });
+});
+
+test('restarts and verifies a canary that the cached list of guests lacks', async () => {
+  const { harness, remember, listDependencies, probe, recordBaseline } = await createTrial();
+  const cached = harness.context.getClusterState();
+  Object.assign(harness.context, { getClusterState: () => ({ ...cached, guests: knownValue([]) }) });
+  await harness.finishStep(nodeStep('upgrade', { set: packageSet() }));
+  await recordBaseline([]);
+  assert.deepEqual([await remember(), await listDependencies(), (await probe(hasRestarted)).yes], [restarts, [], true]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StepNotAllowedError } from '../../../../src/engine/steps/transient-errors.ts';
+import type { RunEvent } from '../../../../src/model/run/event.ts';
 import { toPauseReason } from '../../../../src/model/run/pause.ts';
 import { getTemporaryChangeLabel } from '../../../../src/model/run/temporary-change.ts';
 import { drainHandler, stopGuestsHandler } from '../../../../src/stages/pve/steps/drain.ts';
@@ -216,3 +217,93 @@ expect: { run: finished }`);
     ['vm 102 (db) ignored by HA on pve2', 'pve2 maintenance', 'vm 102 (db) stopped on pve2'],
   );
 });
+
+const guestLeft = (from: string, hasArrived: boolean): readonly RunEvent[] => {
+  const guest = { vmid: 104, title: 'vm 104' };
+  return [
+    { type: 'guest.leaving', ...guest, kind: 'qemu', from, to: 'pve1', how: 'live-migration' },
+    hasArrived
+      ? { type: 'guest.arrived', ...guest, on: 'pve1', tookMs: 0 }
+      : { type: 'guest.stays', ...guest, on: from, detail: 'it failed' },
+  ];
+};
+const nodeStep = (kind: 'maintenance-on' | 'upgrade', isDone = true): readonly RunEvent[] => {
+  const id = `pve/pve2/${kind}`;
+  const events: readonly RunEvent[] = [
+    { type: 'steps.planned', wave: 'before:pve2', steps: [{ ...drain, id }] },
+    { type: 'step.started', step: id, why: '', remembered: {} },
+    { type: 'step.done', step: id, how: 'ran', tookMs: 0 },
+  ];
+  return isDone ? events : events.slice(0, 1);
+};
+
+for (const [what, events, isChecked] of [
+  ['a guest has left', guestLeft('pve2', true), false],
+  ['the only move has failed', guestLeft('pve2', false), true],
+  ['a guest has left another node', guestLeft('pve3', true), true],
+  ['HA maintenance has begun', nodeStep('maintenance-on'), false],
+  ['the node is upgraded', nodeStep('upgrade'), false],
+  ['the upgrade is only planned', nodeStep('upgrade', false), true],
+] as const)
+  test(`${isChecked ? 'checks' : 'does not check'} the other nodes again if ${what}`, async () => {
+    const harness = await EngineHarness.fromScenario('nodes: { pve4: { memory: 4GiB } }\nguests: { 102: { memory: 1GiB } }');
+    await harness.record(...events);
+    harness.world.boot.cutPower(harness.world.node('pve4'), 'power', false);
+    await harness.advance(90_000);
+    if (isChecked) await assert.rejects(runDrain(harness), { code: 'check.blocked' });
+    else await runDrain(harness);
+    assert.equal(harness.world.guest(102).node === 'pve2', isChecked);
+  });
+
+for (const [what, isInterrupted, isRead] of [
+  ['trusts the checks that have just been made', false, false],
+  ['repeats the checks that an interrupted process has made', true, true],
+] as const)
+  test(what, async () => {
+    const harness = await EngineHarness.fromScenario('guests: { 102: { memory: 1GiB } }');
+    if (isInterrupted) await harness.startStep(drain);
+    await harness.advance(16_000);
+    const { takenAtMs } = harness.context.getClusterState();
+    await runDrain(harness);
+    assert.equal(harness.context.getClusterState().takenAtMs !== takenAtMs, isRead);
+  });
+
+for (const [step, announced] of [
+  [drain, ['vm 102 (db)']],
+  [{ ...drain, sparesStopped: true }, []],
+] as const)
+  test(`${announced.length > 0 ? 'announces the reboot before it shuts a guest down' : 'announces nothing if it spares such guests'}`, async () => {
+    const harness = await EngineHarness.fromScenario(`config: { ${shutdownPolicy} }`);
+    Object.assign(harness.runtime, { flushNotifications: () => Promise.resolve() });
+    const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
+    await harness.record({ type: 'steps.planned', wave: 'after:pve2', steps: [reboot] });
+    await harness.startStep(step);
+    await harness.drive(drainHandler.run(step, {}, harness.context));
+    assert.deepEqual(
+      harness.listEvents('reboot.announced').flatMap(({ stopping }) => stopping.map(({ title }) => title)),
+      announced,
+    );
+  });
+
+test('gives a remedy for each guest that is left at the deadline', async () => {
+  const harness = await EngineHarness.fromScenario('guests: { 104: { on: pve2 } }\nconfig: { deadlines: { drain: 1 } }');
+  for (const vmid of [102, 104]) harness.world.guest(vmid).lock = 'backup';
+  await assert.rejects(runDrain(harness), { message: /qm unlock 102; make sure .* qm unlock 104; then: proxroll resume$/ });
+});
+
+const move = (vmid: number, from: string) => ({ vmid, title: `vm ${vmid}`, from, to: 'pve1', bytes: 0 });
+
+for (const [what, node, out, hosts] of [
+  ['moves one of its VMs to make room', 'pve2', [move(102, 'pve2'), move(103, 'pve3')], ['pve2', 'pve3']],
+  ['moves other VMs', 'pve2', [move(103, 'pve1'), move(104, 'pve3')], ['pve2']],
+  ['moves its VM only in its own turn', 'pve3', [move(103, 'pve3')], ['pve2']],
+] as const)
+  test(`${hosts.length > 1 ? 'asks' : 'does not ask'} another node with a newer QEMU for started VMs if the plan ${what}`, async () => {
+    const newer = '{ installed: { pve-qemu-kvm: 11.1.3-1 }, pending: [] }';
+    const harness = await EngineHarness.fromScenario(`nodes: { pve2: ${newer}, pve3: ${newer} }\nguests: { 102: { memory: 1GiB } }`);
+    await harness.record({ type: 'plan.made', plan: buildTestPlan({ nodePlans: [buildTestNodePlan({ node, out })] }) });
+    harness.beforeCommand(/\.pid/, () => harness.request('pause'));
+    await assert.rejects(runDrain(harness), { code: 'asked' });
+    const asked = harness.commands.flatMap((line) => (line.includes('*.pid') ? line.slice(0, 4) : []));
+    assert.deepEqual([...new Set(asked)].sort(), hosts);
+  });

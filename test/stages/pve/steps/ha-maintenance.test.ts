@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StepNotAllowedError } from '../../../../src/engine/steps/transient-errors.ts';
+import { PauseError } from '../../../../src/model/run/pause.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import {
   assessPendingHaMaintenance,
   callOffHaMaintenance,
+  callOffHaMaintenanceBeforeDrain,
   haMaintenanceOffHandler,
   haMaintenanceOnHandler,
   repeatHaMaintenanceRequest,
@@ -317,4 +319,34 @@ test('warns if the withdrawal fails, and still lists the maintenance', async () 
   const { temporaryChanges, warnings } = harness.context.state();
   assert.deepEqual(temporaryChanges, [maintenance]);
   assert.match(warnings.at(-1)?.headline ?? '', /^cannot withdraw the request for HA maintenance.* off pve2 .*no quorum/);
+});
+
+const drain = { id: 'pve/pve2/drain', kind: 'drain', node: 'pve2', why: '' } as const;
+const pauseWith = (code: 'asked' | 'check.blocked') => new PauseError(code, { headline: 'h', evidence: 'e', advice: 'a' });
+
+for (const [what, error, drainStatus, isWithdrawn] of [
+  ['an operator pauses before the drain', pauseWith('asked'), 'waiting', true],
+  ['an operator pauses during the drain', pauseWith('asked'), 'in-flight', false],
+  ['an operator pauses a turn without a drain', pauseWith('asked'), undefined, false],
+  ['a check pauses the run', pauseWith('check.blocked'), 'waiting', false],
+  ['the error is no pause', Object.assign(new Error('e'), { code: 'asked' }), 'waiting', false],
+] as const)
+  test(`${isWithdrawn ? 'withdraws' : 'leaves'} an unread request if ${what}`, async () => {
+    const harness = await EngineHarness.fromScenario(haVm);
+    await harness.recordChanges(maintenance);
+    if (drainStatus === 'waiting') await harness.record({ type: 'steps.planned', wave: 'before:pve2', steps: [drain] });
+    if (drainStatus === 'in-flight') await harness.startStep(drain);
+    await harness.drive(callOffHaMaintenanceBeforeDrain(error, 'pve2', harness.context));
+    assert.deepEqual(listRequests(harness), isWithdrawn ? ['disable pve2'] : []);
+  });
+
+test('does not end maintenance after a request to pause, or on a node that has failed its checks', async () => {
+  const harness = await EngineHarness.fromScenario(haVm);
+  await enableByHand(harness);
+  await harness.advance(30_000);
+  await harness.drive(harness.request('pause'));
+  await assert.rejects(disable(harness), { code: 'asked' });
+  await harness.record({ type: 'run.paused', step: 'pve/pve2/rejoin', code: 'rejoin.deadline', headline: '', evidence: '', advice: '' });
+  await assert.rejects(disable(harness), { code: 'rejoin.deadline' });
+  assert.deepEqual(listRequests(harness), []);
 });
