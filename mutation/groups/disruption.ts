@@ -35,7 +35,6 @@ export const disruptionGroup: AreaGroup = {
   extraTests: {
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
-    'stages/pve/steps/drain': ['test/stages/pve/steps/delayed-drain.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/pve/steps/return-permission': [
       'paused-while-containers-return',

@@ -345,3 +345,27 @@ testResults([
 testDecisions([
   ['a drain follows its operations first', { ...ended(live, ok, 'pve2', running), memory: { pause: earlierPause } }, ...arrives('pve2')],
 ]);
+
+const startWithoutQuorum = (code: 'rejoin.deadline' | 'asked', node: string): Given =>
+  ended('start 101 pve1', fails(quorumLog), 'pve1', down, {
+    before: [[[9, { type: 'run.paused', step: `pve/${node}/rejoin`, code, headline: '', evidence: '', advice: '' }]]],
+    facts: { isQuorate: () => false },
+  });
+const waitsForQuorum = retries('vm 101 cannot start: pve1 has no quorum');
+const deletedDuring = (words: string) => ended(words, fails(), undefined, neverAsked);
+
+testResults([
+  [
+    'a start does not wait for the quorum of a node that has failed to rejoin',
+    startWithoutQuorum('rejoin.deadline', 'pve1'),
+    ...stays('pve1 detail=boom...'),
+  ],
+  ['it waits if another node has failed to rejoin', startWithoutQuorum('rejoin.deadline', 'pve2'), waitsForQuorum],
+  ['it waits if the checks of its node were only interrupted', startWithoutQuorum('asked', 'pve1'), waitsForQuorum],
+  [
+    'a shutdown may have stopped a deleted guest',
+    deletedDuring('shutdown 101 pve1'),
+    ...stays('pve1 detail=the guest has been deleted mayStop=true'),
+  ],
+  ['so may the move of a container', deletedDuring(restart), ...stays('pve1 detail=the guest has been deleted mayStop=true', 201)],
+]);
