@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseGuestConfig } from '../../src/clients/proxmox/guests/guest-config.ts';
 import {
+  chooseBackupMode,
   findBackupSpaceShortage,
   findRecentBackup,
   findUnusableBackupStorage,
@@ -129,3 +130,20 @@ test('a backup may be dated up to five minutes ahead', () => {
     )?.volume;
   assert.deepEqual([find(300_000), find(300_001)], ['usb:0h', undefined]);
 });
+
+const subvolume = 'btrfs:101/subvol-101-disk-1.subvol';
+
+for (const [title, lines, mode] of [
+  ['a btrfs subvolume beside another volume', [root, `mp0: ${subvolume},mp=/a,backup=1`], 'suspend'],
+  ['a btrfs subvolume that is left out', [root, `mp0: ${subvolume},mp=/a`], 'snapshot'],
+  ['a raw image on btrfs', ['rootfs: btrfs:101/a.raw'], 'snapshot'],
+  ['a subvolume on a storage that is not listed', ['rootfs: gone:101/a.subvol'], 'snapshot'],
+] as const)
+  test(`backs up a container with ${title} in the mode ${mode}`, () =>
+    assert.equal(chooseBackupMode({ kind: 'lxc', node: 'pve1' }, parseGuestConfig('lxc', lines), storages), mode));
+
+test('prediction: a btrfs subvolume freezes it', () =>
+  assert.equal(
+    predictBackup({ kind: 'lxc', node: 'pve1' }, parseGuestConfig('lxc', [`rootfs: ${subvolume}`]), 'usb', storages).freeze,
+    'copy',
+  ));
