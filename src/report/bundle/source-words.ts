@@ -283,17 +283,17 @@ status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdo
 step.done step.retried step.started steps steps.planned still still-up stop stop-daemons stop-guests stop-or-pause stop-osds
 stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers
 storage.cfg storage_servers storages store stored stores stranded strange strict string structure stuck sub subj subject
-subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn subsystem succeed succeeded success successful
-successfully such sudo sudoers suitable suite suites suits summary sun sunday supervise support support_end supported supports
-sure survive survives suse suspect suspected suspend suspended svc swarm.nodes switch switch-off switched sync sync-direction
-synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system systemctl systemd systemd-boot
-systemd-boot-efi systemd-boot-tools systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd.set_credential
-systemd_invocation_id systems t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks
-tcp team tee telegram telemetry_changed tell template temporarily temporary ten term test test-builtin tested testing tests text
-text.split textquery than that thaw thawed the their theirs them themselves then there these they thin thinpool third third-party
-this those three through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout
-timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp title tls
-tn_discovery_portal tn_portals to today together token told told-ahead tolerate tolerated tomorrow too too-long too-many
+subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn subsystem subvol succeed succeeded success
+successful successfully such sudo sudoers suitable suite suites suits summary sun sunday supervise support support_end supported
+supports sure survive survives suse suspect suspected suspend suspended svc swarm.nodes switch switch-off switched sync
+sync-direction synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system systemctl systemd
+systemd-boot systemd-boot-efi systemd-boot-tools systemd-inhibit systemd-networkd systemd-run systemd-sysusers
+systemd.set_credential systemd_invocation_id systems t table tables tag tags tail take taken takes takesback taking tar tarball
+target targets task tasks tcp team tee telegram telemetry_changed tell template temporarily temporary ten term test test-builtin
+tested testing tests text text.split textquery than that thaw thawed the their theirs them themselves then there these they thin
+thinpool third third-party this those three through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out
+timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp
+title tls tn_discovery_portal tn_portals to today together token told told-ahead tolerate tolerated tomorrow too too-long too-many
 too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking tracks traffic transfers transport trap
 treated tree trial trial.failed trial.list trial.sources tried tries trigger triggers trixie trouble troubles true truenas
 truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn turns twelve twice two two-factor
@@ -342,60 +342,60 @@ destination detail device devices differences digest diskUuids disks displacedGu
 draft drained drainedNode drainedSinceMs dueRestart during effect end endedAtMs ending enrolled entries equalPriorities error
 errorMs errors event everyS evidence exactly except excludedNodes executable exhausted exitCode expected expectedKernel
 expectedVotes expires exporter exposureMs externalFailure facts failback failed failedGuests failedOn failedUnits failure fallback
-fallbacks fastRestarts fault fetchBytes file fileSystems files finalUptimeMs findings firstEntryMs firstSeenAtMs fix fixes flags
-followsUp followsUpdates forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags grub guest
-guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver
-handover hasCephServerPackages hasEnded hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates
-hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held
-heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id
-ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection installed installedOn
-installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration isCounted isCutShort
-isDamaged isDebianPackageInstalled isDeferred isDirectStart isDowngrade isEqual isErasureCoded isExecutable isExpected isFailing
-isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive isLocal isLockedDown isManual isMention isMigratedLive
-isMoved isNamed isNode isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack
-isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isRollback isShutdownScheduled isShuttingDown
-isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnknown isUnresponsive isUp
-isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel keptRunning kernel
-kernelBefore kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lacks lacksAgent
-lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs
-lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level lines linkMbit links
-listed listedAtMs listsFetchedAtMs live loaded loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState
-mac machine machines made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping
-mappings margin margins master masterAgeS matchers matches maxWorkers mayHaveAlerted mayHaveEndedEarlier mayStop means members
-membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
-missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named names namesCves naturallySorted nearlyFull needRestart needed
-neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest nextRunAtMs nextStartMs noContactReason node
-nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered
-offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openShutdowns
-opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory output
-outstanding overrides ownNode owner package packageManager packages partitions passedKernel passes password patched patchedAtMs
-path pathMounts paused pausedAtMs pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
-pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
-precheck precondition present preventsSuccess priorities probes problem problems process processors program protectedGuests
-proxies proxlb proxpatch purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand
-ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly
-rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe recordedChanges redact redundancy redundantVolumes
-refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays
-remedy remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
-requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restarts restoresNode result
-resumedByTimer resumedPauses returnedInRun rollback rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome
-running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules
-script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server
-serverLocations serverTasks servers service services set settings settled severity sha256 share shared shares shortestBootMs
-shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent sinceMs sinceVersion singleFaults size sizeUnknownBecause
-skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots source sourceVersion spare sparesStopped stage
-stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startedAtMs startedAtS startsAt startsRun state
-status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck subject
-subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target
-targets tasks template temporaryChanges text thinPools threshold through timeoutMs timer times timesAfterMs timesBeforeMs timesMs
-title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger trusted trusts turn turns type
-uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
-unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests
-unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unresponsive unsettledPgs untilMs
-unusable unused unusedFixes upForS upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink
-uptimeMs uptimeS uri url usage use usedBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid
-vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingKernels waitsFor waitsForSeries wanted warnings
-wasInUse watchdogStays wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld without withoutSnapshot
-word words work worsening wrong zfs zfsPools
+fallbacks fastRestarts fault fetchBytes file fileSystems files finalUptimeMs findings finishedUnits firstEntryMs firstSeenAtMs fix
+fixes flags followsUp followsUpdates forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags
+grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo
+handedOver handover hasCephServerPackages hasEnded hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves
+hasNewerUpdates hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health
+healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how
+hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection installed
+installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration isCounted
+isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDowngrade isEqual isErasureCoded isExecutable isExpected
+isFailing isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive isLocal isLockedDown isManual isMention
+isMigratedLive isMoved isNamed isNode isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPreparing isProtected
+isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isRollback isShutdownScheduled
+isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnknown
+isUnresponsive isUp isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel
+keptRunning kernel kernelBefore kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label
+labels lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun
+lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut
+leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live loaded loader local lock login longestBootMs
+lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines made maintenanceNode maintenanceRequested managed managers
+manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxWorkers mayHaveAlerted
+mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize
+minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more
+mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named names namesCves naturallySorted
+nearlyFull needRestart needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest nextRunAtMs
+nextStartMs noContactReason node nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note
+notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
+onlyStarts onlyWaits openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport
+outcome outcomes outdatedInMemory output outstanding overrides ownNode owner package packageManager packages partitions
+passedKernel passes password patched patchedAtMs path pathMounts paused pausedAtMs pauses peerBoots peers pending pendingPackages
+permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns
+plannedWork plugin policy pool pools port ports precheck precondition present preventsSuccess priorities probes problem problems
+process processors program protectedGuests proxies proxlb proxpatch purpose pveVersion qdevice qdeviceNodes queuedSinceMs
+quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
+rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe
+recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore
+rejectedVersions rejections rejects release remainingDays remedy remembered removals replaces replacesRejected replica_age_minutes
+replicas replicated repositories request requested requiresApproval resolvedName restartCauses restartDue restartLeft
+restartReasons restarted restarts restoresNode result resumedByTimer resumedPauses returnedInRun rollback rollbackPin rollbackTo
+roomBytes root routes row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached
+runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS
+selections selector selectors sentTo seq series served server serverLocations serverTasks servers service services set settings
+settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent
+sinceMs sinceVersion singleFaults size sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp
+snapshots source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS
+startOrder startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage
+storageServers storages stranded strict stuck subject subjects subscribed suite summary supportEnd supportEndsOn suspects
+switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold
+through timeoutMs timer times timesAfterMs timesBeforeMs timesMs title tls to toCheck toMinute token tookMs tool topic totalBytes
+totalVotes totals trial trigger trusted trusts turn turns type uid unattended uncheckedReason unclassified undoes undone
+unexplained unfinished unhealthy unhealthyNodes unidentified unit unknown unknownBecause unknownGroups unknownMachines
+unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread
+unreadChangelogs unreadPackages unreadyDrivers unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upToDate
+update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes
+usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
+voteLossDelayMs votes waitingKernels waitsFor waitsForSeries wanted warnings wasInUse watchdogStays wave web weeks wereInstalled
+what who wholeBefore why whyUnknown windows withheld without withoutSnapshot word words work worsening wrong zfs zfsPools
 `;
