@@ -23,6 +23,7 @@ export const journalsFolder = join(root, 'test', 'journals');
  * and machines of every stage.
  */
 export const journalScenarioNames: readonly string[] = [
+  'a-schedule-falls-due-while-its-node-reboots',
   'backup-server-loses-power-in-its-upgrade',
   'backup-server-nas-and-host-are-patched',
   'ceph-alone-is-new',
@@ -38,6 +39,7 @@ export const journalScenarioNames: readonly string[] = [
   'guests-are-patched-after-the-nodes',
   'guests-that-fail-stop-nobody-else',
   'ha-service-fails-during-the-drain',
+  'ha-service-update-is-paused-after-the-ha-guests-left',
   'hook-asks-to-wait-and-fails-after-the-node',
   'killed-before-a-device-gets-its-order',
   'killed-during-a-migration',
@@ -57,6 +59,7 @@ export const journalScenarioNames: readonly string[] = [
   'killed-with-ceph-protected',
   'lone-node-with-shutdown-policy',
   'node-hangs-after-its-boot',
+  'node-loses-power-as-a-backup-begins',
   'node-returns-after-the-pause',
   'node-returns-without-a-storage',
   'network-devices-get-their-firmware',
@@ -75,11 +78,13 @@ export const journalScenarioNames: readonly string[] = [
   'own-reboot-comes-last',
   'paused-between-the-upgrade-and-the-restart-of-a-guest',
   'paused-for-hours-in-the-turn-of-a-node-with-patched-guests',
+  'paused-while-containers-return',
   'postinst-fails',
   'power-cut-during-the-upgrade',
   'proxlb-is-stopped-for-the-run',
   'quorum-does-not-come-back-before-the-run',
   'repository-cannot-be-reached',
+  'rollback-is-paused-during-its-handover',
   'root-runs-full-before-its-turn',
   'run-is-taken-up-after-a-machine-while-a-node-is-down',
   'silences-survive-crashes',
