@@ -35,7 +35,8 @@ const aggressivePatterns: readonly RegExp[] = [
   /(?<=\bAuthorization: ?[\w-]{1,30} )(?!\[)[^\s"'\\,;]+/gi,
   // A quoted secret may contain spaces. It does not begin with punctuation, because the quote would then be the end of a JSON string.
   new RegExp(String.raw`(?=[^\s"'\\,:[\]}])(?<=(?:${secretField}|${secretOption})\\*["'])(?!Bearer\b|Basic\b)[^"'\\\n]+(?=\\*["'])`, 'gi'),
-  new RegExp(String.raw`(?=[^\s"'\\,;&)])(?<=${secretField}["'\\]*)(?!\[|Bearer\b|Basic\b)[^\s"'\\,;&)]+`, 'gi'),
+  // What follows a path and a colon is an error, as in `/etc/passwd: Permission denied`.
+  new RegExp(String.raw`(?=[^\s"'\\,;&)])(?<=${secretField}["'\\]*)(?<!\/[\w.-]{1,60}: )(?!\[|Bearer\b|Basic\b)[^\s"'\\,;&)]+`, 'gi'),
   new RegExp(String.raw`(?=[^\s"'\\[-])(?<=${secretOption})[^\s"'\\]+`, 'gi'),
   /(?<=\bcurl\b[^\n]{0,200} (?:-u|--user) ["']?[^\s:"']{1,100}:)(?!\[)[^\s"'\\]+/g,
 ];

@@ -31,6 +31,7 @@ for (const [text, left] of cases)
 
 const harmless: readonly string[] = [
   'E: Failed to fetch https://deb.debian.org/debian/pool/x.deb  Could not connect (10.0.0.1:3142)',
+  'cat: /etc/passwd: Permission denied',
   'ssh: connect to host root@pve2 port 22: Permission denied (publickey,password).',
   'is https://repo.example/x down? The check http://:80/x?… sha256:5d41402a fails',
   'docker login --password-stdin registry.example',
