@@ -26,6 +26,7 @@ test('has journals of finished runs, paused runs and runs interrupted in every l
     'guest-moved',
     'guest-stopped',
     'ha-maintenance',
+    'ha-moved',
     'hook',
     'lrm-blocked',
     'noout',

@@ -259,7 +259,7 @@ test('every link in the installed documents leads to an installed file', () => {
         .map(([, link]) => `${basename(page)}: ${link}`),
     );
     assert.deepEqual(dead, []);
-    assert.match(text('debian/rules'), /^\tdh_compress -X\.md$/m);
+    assert.match(text('debian/rules'), /^\tdh_compress -X\.md -X\.webp -X\.svg$/m);
   } finally {
     rmSync(root, { recursive: true });
   }
