@@ -78,7 +78,6 @@ export const journalScenarioNames: readonly string[] = [
   'own-reboot-comes-last',
   'paused-between-the-upgrade-and-the-restart-of-a-guest',
   'paused-for-hours-in-the-turn-of-a-node-with-patched-guests',
-  'paused-while-containers-return',
   'postinst-fails',
   'power-cut-during-the-upgrade',
   'proxlb-is-stopped-for-the-run',
