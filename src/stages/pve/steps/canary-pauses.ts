@@ -60,8 +60,8 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
     [...context.state().steps.values()].find((one) => one.step.kind === 'canary' && one.step.node === node && one.status !== 'done') ?? {};
   if (pause.code !== 'canary.failed' || step?.kind !== 'canary') return pause;
   const { headline, evidence, advice } = pause.reason;
-  if (await hasNodeBootedDuringTrial(step, context))
-    return createNotTriedPause(step, { evidence: `${evidence}; ${node} has booted meanwhile`, remedy: 'repair it', isDown: true });
+  const outage = await findNodeOutage(step, context);
+  if (outage !== undefined) return createNotTriedPause(step, { ...outage, evidence: `${evidence}; ${outage.evidence}`, isDown: true });
   // The node may lack a planned version, because it was rejected right before the upgrade or has been downgraded since.
   const installed = await tryQuery(getHostShell(context, node), installedPackagesQuery);
   const present = step.updates.filter(({ name, version }) => !installed.known || installed.value[name] === version);
@@ -92,16 +92,18 @@ async function markManualInstalls(
   return updates.map((update) => (upgraded.some((one) => isSameVersion(one, update)) ? update : { ...update, isInstalledByHand: true }));
 }
 
-/** A node that crashes takes its canary along. Each resume begins the trial again. */
-async function hasNodeBootedDuringTrial({ id, node }: CanaryStep, context: RunContext): Promise<boolean> {
+/** A node that crashes or is shut down takes its canary along. Each resume begins the trial again. */
+async function findNodeOutage({ id, node }: CanaryStep, context: RunContext): Promise<TrialObstacle | undefined> {
   const { steps, pauses } = context.state();
   const state = steps.get(id);
   const uptime = await tryQuery(getHostShell(context, node), nodeUptimeQuery);
-  if (state?.status !== 'in-flight' || !uptime.known) return false;
+  if (!uptime.known) return { evidence: `${node} does not answer`, remedy: `bring ${node} back online` };
+  if (state?.status !== 'in-flight') return undefined;
   const resumedAtMs = pauses.flatMap(({ endedAtMs }) => endedAtMs ?? []);
-  return [state.startedAtMs, ...resumedAtMs.slice(-1)].every((sinceMs) =>
+  const hasBooted = [state.startedAtMs, ...resumedAtMs.slice(-1)].every((sinceMs) =>
     isUptimeWithin(readTimeline(context), uptime.value.programsS, sinceMs),
   );
+  return hasBooted ? { evidence: `${node} has booted meanwhile`, remedy: 'repair it' } : undefined;
 }
 
 /** @param failure - It is `undefined` if the canary has passed. */
