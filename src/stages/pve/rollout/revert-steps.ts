@@ -79,7 +79,7 @@ function isStoppedFor(change: TemporaryChange, machine: string): boolean {
  */
 export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   const { temporaryChanges, guests } = state;
-  const remaining = temporaryChanges.filter((change) => !isBalancer(change) && !isRevertedByOwnTurn(change, state));
+  const remaining = temporaryChanges.filter((change) => !isBalancer(change) && !belongsToOngoingTurn(change, state));
   const vmids = listVmids(remaining);
   const isAll = temporaryChanges.every((change) => isBalancer(change) || remaining.includes(change));
   const returns = planRevertSteps(remaining).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
@@ -95,11 +95,14 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   return [...returns, ...followed];
 }
 
-/** Returns whether the change belongs to a machine that is itself being patched. Such a change is reverted by that machine's own steps. */
-function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone }: RunState): boolean {
-  if (isChangeForNonNodeMachine(change) || protectsRestartingOsds(change, steps)) return true;
-  if (change.kind !== 'guest-stopped') return false;
-  const { title, vmid } = change;
+/** Returns whether the change belongs to a machine that is itself being patched. Only that machine's own steps may touch it. */
+function belongsToOngoingTurn(change: TemporaryChange, state: RunState): boolean {
+  if (isChangeForNonNodeMachine(change) || protectsRestartingOsds(change, state.steps)) return true;
+  return 'vmid' in change && isGuestBeingPatched(change, state);
+}
+
+/** A resumed run must not move such a guest: that would restart a container during its upgrade, or wait for the run's own lock. */
+function isGuestBeingPatched({ title, vmid }: TemporaryGuestChange, { steps, waves, nodesDone }: RunState): boolean {
   const isBeingUndone = waves.some(({ wave }) => wave === `undo:${title}`) && !nodesDone.some(({ node }) => node === title);
   return (
     isBeingUndone || [...steps.values()].some(({ status, step }) => status === 'in-flight' && 'guest' in step && step.guest?.vmid === vmid)

@@ -256,7 +256,8 @@ const remaining: readonly [what: string, changes: readonly TemporaryChange[], ev
     ['nothing of a server that is being patched', [noout, moved, ...offlineNas], [], ['pve2 protect-off', 'pve2 return [102]']],
     ['no noout that protects restarting OSDs', [noout], restartCeph('osd'), []],
     ['no guest that its own step has stopped', [stopped(101), stopped(105)], guestAt('in-flight', 101), ['pve2 return [105]']],
-    ['a moved guest although its own step is running', [moved], guestAt('in-flight', 102), ['pve2 return']],
+    ['no move of a guest whose own step is running', [moved], guestAt('in-flight', 102), []],
+    ['the move of a guest whose own step is done', [moved], guestAt('done', 102), ['pve2 return']],
     ['a guest whose own step is done', [stopped(101)], [...guestAt('done', 101), ...rebooting], ['pve2 return']],
     ['no guest that is being rolled back', [stopped(101)], [...rebooting, endTurn('pve3'), ...guestAt('done', 101, 'undo:vm 101')], []],
     [
