@@ -121,7 +121,9 @@ export const aptFaults = {
     title: `${packages.map(({ name, to }) => `${name} ${to}`).join(', ')} appears in the repository of ${nodes.join(', ')}${dropsOlder ? ', and older versions leave it' : ''}`,
     effect: { kind: 'publishes' },
     inject: ({ world }) => {
-      for (const node of nodes) publishPackages(world.node(node), packages, dropsOlder);
+      // Another fault may have deleted a guest since this one was scheduled.
+      const remaining = nodes.filter((name) => !world.guests.wasDeleted(Number(/^(?:vm|ct) (\d+) /.exec(name)?.[1])));
+      for (const node of remaining) publishPackages(world.node(node), packages, dropsOlder);
     },
   }),
 } as const;

@@ -82,7 +82,9 @@ export const guestFaults = {
   isDeleted: (vmid: number): Fault => ({
     title: `guest ${vmid} is deleted`,
     effect: { kind: 'deletes-guest', vmid },
-    inject: ({ world }) => world.guests.delete(world.guest(vmid)),
+    inject: ({ world }) => {
+      if (!world.guests.wasDeleted(vmid)) world.guests.delete(world.guest(vmid));
+    },
   }),
   isLocked: (vmid: number, lock: string): Fault => ({
     title: `guest ${vmid} is locked (${lock})`,

@@ -78,6 +78,10 @@ export class SimGuests {
     this.#all = this.#all.filter((other) => other !== guest);
   }
 
+  wasDeleted(vmid: number): boolean {
+    return this.#byId.get(vmid)?.exists === false;
+  }
+
   start(guest: SimGuest, node: SimNode): Promise<TaskExitStatus> {
     const { world, task } = this.#task(node, guest, guest.kind === 'qemu' ? 'qmstart' : 'vzstart');
     return new Promise((resolve) => {
