@@ -90,8 +90,8 @@ export async function simulateSnapshotRollback(
 }
 
 /** Returns whether the guest's services, containers and packages were all healthy when it last ran. */
-function isGuestHealthy({ inside, hangs, spec, failsToStart, isStartBrokenOn }: SimGuest): boolean {
-  if (inside === undefined || hangs || failsToStart) return false;
+function isGuestHealthy({ inside, hangs, spec, node, failsToStart, failsToStartOn, isStartBrokenOn }: SimGuest): boolean {
+  if (inside === undefined || hangs || failsToStart || failsToStartOn === node) return false;
   if (isStartBrokenOn?.(inside) === true) return false;
   const { services, enabledServices, startedByHand, containers = [], apt } = inside;
   const restarted = (spec.inside?.containers ?? []).filter((name) => !startedByHand.includes(name));
