@@ -11,7 +11,9 @@ export function listRecurringPauses(
   healedAtMs: number,
   world?: Pick<World, 'spec'>,
 ): readonly string[] {
-  const recurring = attempts.filter(({ problem, atMs }, index) => {
+  const recurring = attempts.filter(({ problem, atMs, failures }, index) => {
+    // A backup may begin after the faults have healed. A lock that outlasts it keeps the run from finishing, which fails the seed too.
+    if (failures.some((failure) => failure.endsWith('is locked (backup)'))) return false;
     // The operator cannot rebuild the network, so a hidden router that cannot migrate remains an obstacle.
     if (world !== undefined && listSuspectedRouters(problem.advice, world).length > 0) return false;
     const next = attempts[index + 1]?.problem ?? last[0];

@@ -57,4 +57,7 @@ test('blames the advice only for a pause that comes back unchanged after the fau
   assert.deepEqual(listRecurringPauses(attempts, [pause('it is starting')], 5), []);
   assert.deepEqual(listRecurringPauses(attempts, [{ ...pause(), step: 'of the next node' }], 5), []);
   assert.deepEqual(listRecurringPauses(attempts, [], 5), []);
+  const refused = (lock: string) => attempts.map((attempt) => ({ ...attempt, failures: [`qm start 201 failed: VM is locked (${lock})`] }));
+  assert.deepEqual(listRecurringPauses(refused('backup'), [pause()], 5), []);
+  assert.equal(listRecurringPauses(refused('snapshot'), [pause()], 5).length, 1);
 });
