@@ -28,3 +28,6 @@ test('a drain does not choose its target while the cluster is split', async () =
   for (let fromMs = 2_000; fromMs <= 3_000; fromMs += 250)
     await assertSurvives('mixed-versions-drain-prefers-an-old-node', 'link cut for a minute', fromMs);
 });
+
+test('a scheduled run continues once its full disk has room again', () =>
+  assertSurvives('a-schedule-falls-due-while-its-node-reboots', 'disk full', 77 * 60_000));

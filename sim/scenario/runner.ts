@@ -296,12 +296,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (last !== undefined) last.endedAtMs ??= clock.now();
     },
     isOver: (ending) => {
+      const policy = options.resumePolicy;
       if (timer !== undefined) {
         earlierEndings.push(ending);
         timer.onServiceEnd();
-        return ending.kind === 'failed';
+        if (ending.kind !== 'failed') return false;
+        if (policy === undefined || resumeAttempts >= policy.times) return true;
+        startAgain(policy, ending);
+        return false;
       }
-      const policy = options.resumePolicy;
       if (policy !== undefined && ending.kind === 'abandoned' && isStartingOver) {
         [isStartingOver, cancellation, hasGivenUp, accept] = [false, undefined, false, undefined];
         earlierEndings.push(ending);
