@@ -31,3 +31,6 @@ test('a drain does not choose its target while the cluster is split', async () =
 
 test('a scheduled run continues once its full disk has room again', () =>
   assertSurvives('a-schedule-falls-due-while-its-node-reboots', 'disk full', 77 * 60_000));
+
+test('the report names the guests that were stopped before a pause, although their server is then given up', () =>
+  assertSurvives('client-writes-to-a-nas-whose-guests-are-down', 'paused', 83_000));

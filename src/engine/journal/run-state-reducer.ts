@@ -329,7 +329,7 @@ function listReplacedStepIds({ waves, steps }: RunState, planned: PlannedStepGro
 function removeUnfinishedSteps({ steps, droppedSteps }: MutableCollections, machine: string): readonly StepState[] {
   const unfinished = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
   for (const { step } of unfinished) steps.delete(step.id);
-  droppedSteps.push(...unfinished.filter(({ status }) => status === 'in-flight'));
+  droppedSteps.push(...unfinished.filter(({ status, firstAtMs }) => status === 'in-flight' || firstAtMs !== undefined));
   return unfinished;
 }
 

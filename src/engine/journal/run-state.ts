@@ -59,7 +59,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly addedPackages: readonly RunEventPayload<'packages.added'>[];
   /** The last node whose reboot was announced before its guests stopped. A pause calls that off. */
   readonly announcedReboot?: string | undefined;
-  /** The steps that were running when their machine's turn was given up. They are no longer in `steps`. */
+  /** The steps that were running, or waiting to be repeated, when their machine's turn was given up. They are no longer in `steps`. */
   readonly droppedSteps: readonly StepState[];
   /** The hook commands that have started, oldest first. */
   readonly hooks: readonly HookExecution[];

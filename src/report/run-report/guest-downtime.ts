@@ -151,14 +151,22 @@ function listConsumerOutages(state: TimedRun): readonly Outage[] {
     const { step } = known;
     const fromMs = known.status === 'waiting' ? known.firstAtMs : known.startedAtMs;
     if (fromMs === undefined || !isMachineStep(step) || getStepKindWithoutStage(step.kind) !== 'shut-guests') return [];
+    const consumers = (step.dependants ?? []).filter(({ vmid }) => stopped.has(vmid));
+    // A pause starts the guests, and the resumed run repeats the step.
+    const firstMs = known.firstAtMs ?? fromMs;
+    const earlier = consumers
+      .filter(({ vmid }) => wasFoundStopped(vmid, firstMs, state))
+      .map(({ vmid, title }): Outage => ({ vmid, title, span: [firstMs, findRecoveryTimeMs(vmid, firstMs, state)] }))
+      .filter(({ span }) => !isAtOrAfter(state.timeline, span[1], fromMs));
     // If the step has not finished, some of its guests may have ignored the request.
-    return (step.dependants ?? [])
-      .filter(({ vmid }) => stopped.has(vmid) && (known.status === 'done' || wasFoundStopped(vmid, fromMs, state)))
+    const latest = consumers
+      .filter(({ vmid }) => known.status === 'done' || wasFoundStopped(vmid, fromMs, state))
       .map(({ vmid, title }): Outage => ({
         vmid,
         title,
         span: [fromMs, findRecoveryTimeMs(vmid, known.status === 'done' ? known.endedAtMs : fromMs, state)],
       }));
+    return [...earlier, ...latest];
   });
 }
 
