@@ -353,7 +353,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   const timer: ScheduleTimer | undefined =
     scenario.days === undefined
       ? undefined
-      : new ScheduleTimer({ world, agent, days: scenario.days, getConfig: () => config, startService: startByTimer });
+      : new ScheduleTimer({
+          world,
+          agent,
+          days: scenario.days,
+          getConfig: () => config,
+          startService: startByTimer,
+          hasDelayedAction: () => delayed.size > 0,
+        });
   /** When the timer's days are over, the scenario counts as finished unless a run is still paused. */
   const timerEnding = timer?.done.then(
     (): ScenarioEnding => (hasUnfinishedRun() ? earlierEndings.at(-1) : undefined) ?? { kind: 'finished' },

@@ -12,6 +12,8 @@ export interface ScheduleTimerOptions {
   readonly days: number;
   readonly getConfig: () => unknown;
   readonly startService: () => void;
+  /** True while an action of the scenario has been triggered, but its delay has not passed. */
+  readonly hasDelayedAction: () => boolean;
 }
 
 const minuteMs = 60_000;
@@ -22,7 +24,7 @@ const markerPath = 'next-schedule';
 /** The times are read as UTC. Like systemd, the timer starts nothing while the service is active or its node is off. */
 export class ScheduleTimer {
   readonly starts: ScheduledTimerStart[] = [];
-  /** Resolves when the days are over and the service has no more work. */
+  /** Resolves when the days are over and neither the service nor the scenario has more to do. */
   readonly done: Promise<void>;
   /** Makes `systemctl` report the timer as active. */
   readonly hooks: ShellHooks = {
@@ -37,12 +39,12 @@ export class ScheduleTimer {
 
   constructor(options: ScheduleTimerOptions) {
     this.#options = options;
-    const { world, agent, days } = options;
+    const { world, agent, days, hasDelayedAction } = options;
     const endMs = world.timers.now() + days * 1440 * minuteMs;
     this.done = new Promise((resolve) => {
       const tick = (): void => {
         if (world.timers.now() < endMs) this.#fire();
-        else if (!agent.alive && !this.#isQueueTimerActive && !agent.disk.files.has('unfinished')) return resolve();
+        else if (!agent.alive && !this.#isQueueTimerActive && !agent.disk.files.has('unfinished') && !hasDelayedAction()) return resolve();
         world.timers.after(minuteMs - (world.timers.now() % minuteMs), tick);
       };
       world.timers.after(minuteMs - (world.timers.now() % minuteMs), tick);
