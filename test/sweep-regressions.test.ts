@@ -34,3 +34,6 @@ test('a scheduled run continues once its full disk has room again', () =>
 
 test('the report names the guests that were stopped before a pause, although their server is then given up', () =>
   assertSurvives('client-writes-to-a-nas-whose-guests-are-down', 'paused', 83_000));
+
+test('the run after a confirmed rollback installs updates that have appeared since', () =>
+  assertSurvives('rollback-of-a-named-kernel-spares-its-fix', 'repository moves', 155_000));

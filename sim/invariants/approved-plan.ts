@@ -20,7 +20,11 @@ export function findBindingPlans(history: RunHistory, atMs: number): readonly Pl
   const during = approvals.filter(({ journalLength }) => journalLength > began).map(({ plan }) => plan);
   const before = approvals.filter(({ journalLength }) => journalLength <= began).slice(-1);
   const needsApproval = getConfigAt(history, atMs).timer === 'approved-plans';
-  if (admission.isConfirmed || (admission.isTimer && needsApproval)) return [...before.map(({ plan }) => plan), ...during];
+  // The confirmation of a rollback says nothing about the run after it.
+  const isSpent = past
+    .slice(before[0]?.journalLength ?? began, began)
+    .some(({ event }) => event.type === 'run.began' && event.rollback !== undefined);
+  if ((admission.isConfirmed && !isSpent) || (admission.isTimer && needsApproval)) return [...before.map(({ plan }) => plan), ...during];
   if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
   // An operator's run that is bound to no plan may revise its own until the timer takes it over.
   const run = past.slice(began);
