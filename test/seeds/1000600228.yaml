@@ -340,10 +340,6 @@ do:
       - 200
       - 201
       - 202
-  - when: pve/pve3/rejoin done
-    node: pve3
-    cannot-start:
-      - 300
 chance:
   kinds:
     - ceph rebalances

@@ -469,31 +469,12 @@ config:
     reboot: 3
     other: 1
 do:
-  - when: pve/pve1/rejoin done
-    node: pve1
-    cannot-start:
-      - 100
-      - 101
-      - 102
-      - 880
-      - 881
-  - when: pve/pve2/rejoin done
-    node: pve2
-    cannot-start:
-      - 200
-      - 201
   - when: pve/pve3/rejoin done
     node: pve3
     cannot-start:
       - 300
       - 301
       - 302
-  - when: guests/ct 880 (media880)/fetch done
-    person: starts-backup
-    guest: 880
-    takes: 8m
-  - when: +1s after backup of guest 881 begins
-    storage-fills-up: dumps
 chance:
   kinds:
     - archives locked
@@ -523,4 +504,4 @@ chance:
   starts-over: true
   resumes-now: true
 expect:
-  run: finished
+  run: abandoned

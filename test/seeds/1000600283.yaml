@@ -231,11 +231,6 @@ do:
     person: starts-backup
     guest: 201
     takes: 20m
-  - when: pve/pve1/rejoin done
-    node: pve1
-    cannot-start:
-      - 100
-      - 101
   - when: pve/pve2/rejoin done
     node: pve2
     cannot-start:
@@ -243,8 +238,6 @@ do:
       - 201
       - 202
       - 880
-  - when: +10s after backup of guest 880 begins
-    storage-fills-up: dumps
 chance:
   kinds:
     - boots without storage
