@@ -173,9 +173,12 @@ function findProblems(
   const stayDown =
     (harms === 'peer' || harms === 'power') &&
     (isServed || Object.values(world.guests ?? {}).some(({ onBoot, ha }) => onBoot === false || (harms === 'peer' && ha !== undefined)));
+  // A client works at a fixed time, so a delayed run may find the server busy before it has stopped any guest.
+  const hasClientWork = Object.values(world.machines ?? {}).some(({ work = [] }) => work.length > 0);
+  const due = hasClientWork ? problems.filter((text) => !/: interruptions is 0, expected \d+$/.test(text)) : problems;
   // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
   if (expect.run === 'finished' && actions.length === 0 && !stayDown)
-    return earlierEndings.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
+    return earlierEndings.length === 0 ? due : due.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
   return ['stuck', 'failed'].includes(ending.kind) && 'why' in ending ? [`the end is ${ending.kind} (${ending.why})`, ...broken] : broken;
 }
 
