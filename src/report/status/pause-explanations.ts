@@ -158,7 +158,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'canary.not-tried': {
     means:
-      'A guest in `guests.canaries` could not try an update: it is stopped or on another node, it did not shut down, or its node lacks a storage or memory for it.',
+      'A guest in `guests.canaries` could not try an update: it is stopped or on another node, it did not shut down, or its node went down or lacks a storage or memory for it.',
     fix: 'Remove the cause and resume, which tries it again. To give the other nodes the update untried, resume with the `--accept` from the message.',
     more: 'Nothing is held against the update. If the node had the update before the run, the canary must pass its guest agent and all its `checks`, because nobody knows which of them worked on the old version.',
   },
