@@ -118,6 +118,9 @@ async function downloadProofDependencies({ command, suite, previous, ceph, insta
     case 'compose':
       await prepareBaseFileSystem('trixie', tools, (await import('./compose/packages.ts')).dockerPackages);
       break;
+    case 'distributions':
+      await prepareBaseFileSystem(suite, tools, (await import('./distributions/guests.ts')).distributionPackages);
+      break;
     case 'routers':
       await prepareBaseFileSystem(suite, tools, (await import('./routers/prove.ts')).qdevicePackages);
       break;

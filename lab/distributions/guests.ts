@@ -22,7 +22,17 @@ import {
 import { prepareBaseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
 
-const packages = ['pacman-package-manager', 'makepkg', 'libarchive-tools', 'zypper', 'rpm', 'createrepo-c', 'gpg', 'gpg-agent', 'busybox'];
+export const distributionPackages = [
+  'pacman-package-manager',
+  'makepkg',
+  'libarchive-tools',
+  'zypper',
+  'rpm',
+  'createrepo-c',
+  'gpg',
+  'gpg-agent',
+  'busybox',
+];
 const scriptsFolder = '/opt/distributions';
 
 const distributions = [
@@ -53,7 +63,8 @@ export async function bootDistributionGuests(cluster: LabCluster, labRun: LabRun
     { on: 'pve1', name, kind: 'lxc', memoryBytes: 512 * MiB },
   ]);
   const world = await attachSimulatedCluster(cluster, Object.fromEntries(specs));
-  const layers = await buildMachineLayers(await prepareBaseFileSystem(cluster.plan.suite, await prepareTools(), packages), cluster, labRun);
+  const base = await prepareBaseFileSystem(cluster.plan.suite, await prepareTools(), distributionPackages);
+  const layers = await buildMachineLayers(base, cluster, labRun);
   const boot = async (vmid: number): Promise<BootedGuestSystem> => {
     const repository = join(cluster.repository.folder, `${vmid}`);
     await mkdir(repository);
