@@ -213,7 +213,7 @@ export const proofCatalog = {
     usage: 'DEB',
     summary: 'verifies that proxroll rehearse predicts the run on the booted cluster and changes nothing',
     variants: [['trixie']],
-    cost: { minutes: 3 },
+    cost: { minutes: 7 },
   },
 } as const satisfies Readonly<Record<string, Proof>>;
 

@@ -13,6 +13,16 @@ systemctl show proxroll.timer -p ActiveState -p TimersCalendar; proxroll status`
 /** Replaces the file by renaming another one, as most editors do. */
 const saveConfig = (text: string) => `printf "${text}\\n" >${configFile}.new; mv ${configFile}.new ${configFile}`;
 
+const awaitNextMinute = 'sleep $((61 - $(date +%-S)))';
+
+/** Schedules the first full minute that is at least half a minute away, which leaves a busy machine enough time to apply it. */
+const saveNearTime = `due=$(( ($(date +%s) + 90) / 60 * 60 )); ${saveConfig('schedule: daily $(date -d @$due +%H:%M)')}`;
+const awaitNearTime = 'while [ $(date +%s) -le $due ]; do sleep 1; done';
+
+/** Waits for a service that the timer may have started, and counts the runs that have begun. */
+const showRuns = `sleep 3; while systemctl --quiet is-active proxroll.service; do sleep 0.5; done
+echo runs: $(ls /var/lib/proxroll/runs 2>/dev/null | wc -l)`;
+
 /** Needs a node on which proxroll is installed and has not run yet. It leaves the timer off and removes the configuration. */
 export async function verifySchedule(cluster: LabCluster): Promise<readonly Verdict[]> {
   const verify = async (requirement: string, script: string, ...expected: readonly RegExp[]) => {
@@ -25,17 +35,33 @@ export async function verifySchedule(cluster: LabCluster): Promise<readonly Verd
   const verdicts = [
     await verify(
       'the timer gets the configured schedule when it is turned on',
-      `${saveConfig('schedule: first saturday 03:30')}; systemctl start proxroll.timer; ${showTimer}`,
+      `${saveConfig('schedule: first saturday 03:30')}; systemctl enable --now proxroll.timer; ${showTimer}`,
       /OnCalendar=Sat \*-\*-01\.\.07 03:30:00/,
       /Next scheduled run: Sat \d{4}-\d\d-0[1-7] 03:30/,
     ),
     await verify(
       'a new schedule takes effect when it is saved, and a time that has just passed starts no run',
-      `sleep $((61 - $(date +%-S))); ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}
-proxroll status | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; systemctl show proxroll.service -p ExecMainStartTimestampMonotonic`,
+      `${awaitNextMinute}; ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}
+proxroll status | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; ${showRuns}`,
       /ActiveState=active/,
       /^tomorrow$/m,
-      /ExecMainStartTimestampMonotonic=0$/m,
+      /^runs: 0$/m,
+    ),
+    await verify(
+      'a time that passes while the timer is off starts no run when it is turned on again',
+      `${saveNearTime}; ${showTimer}; systemctl stop proxroll.timer; ${awaitNearTime}; systemctl start proxroll.timer; ${showRuns}`,
+      /^runs: 0$/m,
+    ),
+    await verify(
+      'the timer starts the service at the new time, and a hold on the cluster keeps it from patching',
+      `proxroll hold --cluster; ${saveNearTime}; ${awaitNearTime}; ${showRuns}; journalctl --unit proxroll --output cat; proxroll unhold --cluster`,
+      /scheduled runs are suspended/,
+      /^runs: 0$/m,
+    ),
+    await verify(
+      'a time that has passed since the timer last fired starts no run either',
+      `${awaitNextMinute}; ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}; ${showRuns}`,
+      /^runs: 0$/m,
     ),
     await verify(
       'an invalid configuration leaves the timer as it is',
@@ -61,6 +87,9 @@ ${saveConfig('schedule: sat 04:00\\nwindows: [sat 04:00-08:00]')}; systemctl sta
       /windows: the timer can never start a run.*Wed \*-\*-\* 02:00:00/,
     ),
   ];
-  await captureAsOperator(cluster, `systemctl stop proxroll.timer proxroll-schedule.path; rm -r ${timerDropIns} ${configFile}`);
+  await captureAsOperator(
+    cluster,
+    `systemctl disable proxroll.timer; systemctl stop proxroll.timer proxroll-schedule.path; rm -r ${timerDropIns} ${configFile}`,
+  );
   return verdicts;
 }

@@ -23,6 +23,11 @@ import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from
  * @param operator - The run options from the command line. They are ignored if the timer started the service.
  */
 export async function runAsSystemdService(session: CliSession, nodes: readonly string[], operator: OperatorTrigger): Promise<ExitCode> {
+  if (await isStartForMissedTime(session)) {
+    const text = 'nothing was started: the timer fired for a time before it was turned on or changed; to start a run now: proxroll run';
+    session.print(addJournaldPriority({ level: 'info', text }));
+    return Exit.ok;
+  }
   const progress = new ProgressReporter(session.environment, (text) => session.print(addJournaldPriority({ level: 'info', text })));
   const actions = await progress.during('checking this node', () => session.connect());
   try {
@@ -30,6 +35,19 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
   } finally {
     progress.set(undefined);
     await logWaitingSchedules(session, actions);
+  }
+}
+
+/** If systemd cannot say, the start counts as a scheduled one. Otherwise a broken bus would end all scheduled runs. */
+async function isStartForMissedTime(session: CliSession): Promise<boolean> {
+  const { environment } = session;
+  const timer = environment.startedByTimer ? await environment.openTimer?.() : undefined;
+  try {
+    return (await timer?.isStartForMissedTime()) ?? false;
+  } catch (error) {
+    const text = `it is unknown whether the timer fired on time, so its start counts as scheduled: ${(error as Error).message}`;
+    session.print(addJournaldPriority({ level: 'warning', text }));
+    return false;
   }
 }
 

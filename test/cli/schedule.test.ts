@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { parseConfigText } from '../../src/config/load.ts';
 import type { TimerState } from '../../src/model/time/schedule.ts';
 import { CalendarRejectedError, type RunTimer } from '../../src/ports/timer.ts';
+import type { CliActions } from '../../src/cli/interfaces.ts';
 import { runFakeCli } from './fake-environment.ts';
 
 process.env['TZ'] = 'UTC';
@@ -34,6 +35,7 @@ async function call(argv: readonly string[], text: string, initial?: TimerState 
       state = { ...packaged, calendars: calendars.length === 0 ? packaged.calendars : calendars, appliedCalendars: calendars };
       return Promise.resolve();
     },
+    isStartForMissedTime: () => Promise.resolve(false),
     ...overrides,
   };
   const { exit, out, err } = await runFakeCli(argv, {
@@ -184,4 +186,35 @@ test('reports an override of the timer, which no named schedule would follow', a
   const { exit, text } = await call(['config', 'check'], 'schedules: { nodes: { schedule: sat 04:00 } }', overridden);
   assert.match(text, /:1:1: schedules: the timer does not follow the schedule, because \/etc\/override\.conf/);
   assert.equal(exit, 2);
+});
+
+/** The fake CLI fails if the service uses an action that is not given here. */
+function startService(isStartForMissedTime: RunTimer['isStartForMissedTime'], startedByTimer = true, isStartExpected = true) {
+  const actions: Partial<CliActions> = {
+    setServiceStatus: () => undefined,
+    startOrResume: () => Promise.resolve({ kind: 'wait-cancelled' }),
+    flushListeners: () => Promise.resolve(),
+    requestNextScheduleTurn: () => Promise.resolve([]),
+  };
+  const timer = { isStartForMissedTime } as RunTimer;
+  return runFakeCli(['run', '--service'], {
+    actions: isStartExpected ? actions : {},
+    environment: { startedByTimer, openTimer: () => Promise.resolve(timer) },
+  });
+}
+
+test('starts no run and queues no schedule if the timer fires for a time before it was turned on', async () => {
+  const { exit, out } = await startService(() => Promise.resolve(true), true, false);
+  assert.match(out, /^<6>nothing was started: the timer fired for a time before it was turned on or changed; .*proxroll run\n$/);
+  assert.equal(exit, 0);
+});
+
+test('does not apply that rule to a manual start', async () => {
+  const { out } = await startService(() => Promise.resolve(true), false);
+  assert.match(out, /cancelled while it was waiting/);
+});
+
+test('warns and goes on if systemd cannot say why the timer has fired', async () => {
+  const { out } = await startService(() => Promise.reject(new Error('no bus')));
+  assert.match(out, /^<4>it is unknown whether the timer fired on time.*no bus\n.*cancelled while it was waiting/);
 });

@@ -32,7 +32,8 @@ async function readLoginName(read: (file: string) => Promise<string>): Promise<s
   return line?.split(':')[0] ?? `user ${uid.trim()}`;
 }
 
-type ReadUnitTimestamp = (unit: string, kind: 'Timer' | 'Unit', property: string) => Promise<number>;
+export type UnitInterface = 'Timer' | 'Unit';
+type ReadUnitTimestamp = (unit: string, kind: UnitInterface, property: string) => Promise<number>;
 
 /** A start that the timer has triggered may wait this long for the units that the service is ordered after. */
 const maxStartDelayUs = 120_000_000;
@@ -71,10 +72,14 @@ export async function wasStartedByTimer(
   return mayHaveForgotten && !isRequested;
 }
 
-async function readUnitTimestamp(unit: string, kind: 'Timer' | 'Unit', property: string): Promise<number> {
+/** Returns the service, object and interface under which systemd offers a unit's properties on the bus. */
+export function listBusObjectArgs(unit: string, kind: UnitInterface): readonly string[] {
   const escaped = unit.replaceAll(/[^A-Za-z0-9]/g, (letter) => `_${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
-  const objectArgs = ['org.freedesktop.systemd1', `/org/freedesktop/systemd1/unit/${escaped}`, `org.freedesktop.systemd1.${kind}`];
-  const { stdout } = await runLocalProgram(['busctl', 'get-property', ...objectArgs, property], { timeoutMs: 10_000 });
+  return ['org.freedesktop.systemd1', `/org/freedesktop/systemd1/unit/${escaped}`, `org.freedesktop.systemd1.${kind}`];
+}
+
+async function readUnitTimestamp(unit: string, kind: UnitInterface, property: string): Promise<number> {
+  const { stdout } = await runLocalProgram(['busctl', 'get-property', ...listBusObjectArgs(unit, kind), property], { timeoutMs: 10_000 });
   const [, digits] = /^t (\d+)$/.exec(stdout.trim()) ?? [];
   if (digits === undefined) throw new Error(`busctl printed no time: ${stdout}`);
   return Number(digits);

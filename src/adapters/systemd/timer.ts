@@ -16,6 +16,7 @@ import {
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Shell } from '../../ports/shell.ts';
 import { CalendarRejectedError, type RunTimer } from '../../ports/timer.ts';
+import { isStartForMissedTime } from './missed-start.ts';
 
 export function createSystemdRunTimer(shell: Shell): RunTimer {
   const local: HostShell = { shell, host: { name: 'this node', own: true } };
@@ -35,12 +36,13 @@ export function createSystemdRunTimer(shell: Shell): RunTimer {
       };
     },
     listStarts,
+    isStartForMissedTime: () => isStartForMissedTime(local),
     apply: async (calendars) => {
       // systemd would ignore an expression that it cannot parse, such as one with an unknown time zone, and the timer would never fire.
       for (const calendar of calendars) await listStarts(calendar, 1);
       const { isActive } = await runQuery(local, timerUnitQuery);
-      // A running timer evaluates a new schedule from the time when it was started or last fired. If the new schedule was due at any point
-      // since then, systemd would start a run immediately. The timer is therefore stopped while its schedule is changed.
+      // systemd fires at once if one of the new times has passed since the timer was started. The restart records when they took effect,
+      // so that the service can recognize such a start.
       if (isActive) await controlTimer(local, 'stop');
       try {
         await writeDropIn(calendars);

@@ -58,10 +58,15 @@ function listValues(text: string, key: string): readonly string[] {
   return nonEmptyLines(text).flatMap((line) => (line.startsWith(`${key}=`) && line !== `${key}=` ? [line.slice(key.length + 1)] : []));
 }
 
-/** Lists the next times at which a systemd calendar expression is due. The default number covers a whole month even for an hourly timer. */
-export function calendarStartsQuery(calendar: string, count = 1000): Query<readonly number[]> {
+/**
+ * Lists the next times at which a systemd calendar expression is due. The default number covers a whole month even for an hourly timer.
+ *
+ * @param afterMs - The time from which to list them, instead of now.
+ */
+export function calendarStartsQuery(calendar: string, count = 1000, afterMs?: number): Query<readonly number[]> {
+  const baseTime = afterMs === undefined ? [] : [`--base-time=@${Math.floor(afterMs / 1000)}`];
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.systemd, 'systemd-analyze', 'calendar', `--iterations=${count}`, '--', calendar),
+    readOnlyCommand(commandTimeoutsMs.systemd, 'systemd-analyze', 'calendar', `--iterations=${count}`, ...baseTime, '--', calendar),
     (text, source) => {
       if (!text.includes('Next elapse:')) throw createUnparsableOutputError(source, 'the next start', text);
       // For each start time, `systemd-analyze` prints exactly one line in UTC, regardless of the machine's time zone.
