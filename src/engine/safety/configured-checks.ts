@@ -13,17 +13,26 @@ export function listAllConfiguredChecks({ runtime: { config } }: RunContext): re
   return parseServiceChecks(entries.flatMap((entry) => (typeof entry === 'object' && 'checks' in entry ? (entry.checks ?? []) : [])));
 }
 
+export function replaceEditedChecks(baseline: MachineBaseline, context: RunContext): MachineBaseline {
+  return { ...baseline, probes: listRequiredProbes(baseline.probes, listOwnChecks(baseline, context), listAllConfiguredChecks(context)) };
+}
+
 /**
  * Replaces each check whose query is no longer in the configuration with the machine's current checks of the same address. An edited API key
  * is thus used, and a removed check is no longer required.
+ *
+ * @param configured - The checks in which a recorded probe may find its query.
  */
-export function replaceEditedChecks(baseline: MachineBaseline, context: RunContext): MachineBaseline {
-  const configured = listAllConfiguredChecks(context);
-  const probes = baseline.probes.flatMap((probe) => {
+export function listRequiredProbes(
+  recorded: readonly string[],
+  own: readonly ServiceCheck[],
+  configured: readonly ServiceCheck[] = own,
+): readonly string[] {
+  const probes = recorded.flatMap((probe) => {
     if (!isShortened(probe) || configured.some(({ name }) => name === probe)) return [probe];
-    return listOwnChecks(baseline, context).flatMap(({ name }) => (getUrlAddress(name) === getUrlAddress(probe) ? [name] : []));
+    return own.flatMap(({ name }) => (getUrlAddress(name) === getUrlAddress(probe) ? [name] : []));
   });
-  return { ...baseline, probes: [...new Set(probes)] };
+  return [...new Set(probes)];
 }
 
 function listOwnChecks({ title, guest }: HealthSubject, context: RunContext): readonly ServiceCheck[] {

@@ -10,7 +10,13 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getMachinePatchSteps } from '../../../engine/machines/turn-steps.ts';
-import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
+import {
+  getConfiguredServiceChecks,
+  readAlternativeDnsServers,
+  isDnsServer,
+  listEditedChecks,
+  omitEditedChecks,
+} from './service-probes.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { type StageSpecificHealthChecks, readBaseline, readCurrentHealth } from './read-baseline.ts';
 import { getRecordedLists, parseServedResources, type MachineHealthBaseline } from './recorded-baseline.ts';
@@ -128,7 +134,7 @@ function describeDamage({ regressions: worse, beyondRollback: notUndone }: Machi
 
 /**
  * Lost name resolution never justifies a rollback, because a container gets its name servers from its node at each start. Nor does a storage
- * that only some nodes have lost.
+ * that only some nodes have lost, or a check that was edited or removed during the run.
  */
 async function readDifference(
   step: MachineStep,
@@ -141,11 +147,21 @@ async function readDifference(
     readCurrentHealth(step, resolvedName, context, extra),
     findServedResourceRegressions(parseServedResources(before), context),
   ]);
-  const { regressions, beyondRollback, notAutostarted } = diffMachineHealthAgainstBaseline(before, current, extra.missing);
+  const { regressions, beyondRollback, notAutostarted } = diffMachineHealthAgainstBaseline(
+    omitEditedChecks(before, step, context),
+    current,
+    extra.missing,
+  );
+  const edited = listEditedChecks(step, context).filter((name) => current['answers']?.includes(name) !== true);
   const listLost = (isServerFault: boolean) => lost.filter((entry) => entry.isServerFault === isServerFault).map(({ text }) => text);
   const difference = {
     regressions: [...regressions, ...listLost(true)],
-    beyondRollback: [...beyondRollback, ...listLost(false), ...(await judgeNameResolution(resolvedName, lookup, false, context))],
+    beyondRollback: [
+      ...beyondRollback,
+      ...edited.map((name) => `${name} does not respond`),
+      ...listLost(false),
+      ...(await judgeNameResolution(resolvedName, lookup, false, context)),
+    ],
     notAutostarted,
   };
   return { current, difference };

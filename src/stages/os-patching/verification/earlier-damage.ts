@@ -5,6 +5,7 @@ import { describeRestores } from '../backup/restore-advice.ts';
 import { readRecentTurns } from '../guest-turns.ts';
 import { diffMachineHealthAgainstBaseline } from './baseline-diff.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
+import { omitEditedChecks } from './service-probes.ts';
 
 /** The administrator may have removed a service on purpose, so only this many turns after a failure warn. */
 const maxWarningTurns = 3;
@@ -13,7 +14,7 @@ export async function warnOfEarlierDamage(step: MachineStep, current: MachineHea
   if (step.guest === undefined) return;
   const turns = await readRecentTurns(step, context);
   for (const turn of turns.slice(-maxWarningTurns).filter(({ outcome }) => outcome === 'failed')) {
-    const { regressions } = diffMachineHealthAgainstBaseline(turn.baseline, current);
+    const { regressions } = diffMachineHealthAgainstBaseline(omitEditedChecks(turn.baseline, step, context), current);
     if (regressions.length === 0) continue;
     const headline = `it has not recovered from its failed update in run ${turn.run}: ${regressions.join('; ')}`;
     if (context.state().warnings.some((warning) => warning.subject === step.node && warning.headline === headline)) return;

@@ -7,7 +7,8 @@ import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceChecks, type ServiceCheck } from '../../../model/network/service-check.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { getStepRecoveryData, type RunState } from '../../../engine/journal/run-state.ts';
-import type { MachineHealthBaseline } from './recorded-baseline.ts';
+import { listRequiredProbes } from '../../../engine/safety/configured-checks.ts';
+import { getRecordedLists, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from '../../../engine/safety/service-probes.ts';
 
@@ -30,10 +31,27 @@ export function listPassingServiceChecks(
 ): Promise<readonly string[]> {
   const [address] = endpoints.addresses;
   const checks = getConfiguredServiceChecks(step, context);
-  const probes = [...new Set(checks.map(({ name }) => name)), ...(address === undefined ? [] : listDnsProbes(endpoints.ports))];
+  const names = [...checks.map(({ name }) => name), ...(isBaseline ? [] : listEditedChecks(step, context))];
+  const probes = [...new Set(names), ...(address === undefined ? [] : listDnsProbes(endpoints.ports))];
   const listPassing = async (names: readonly string[]) =>
     listPassingProbes(await probeServices(names, checks, address, context.runtime.ports));
   return isBaseline ? listProbesPassingAtBaseline(probes, listPassing, context) : listPassing(probes);
+}
+
+/** Removes from a baseline the checks that the configuration no longer has. A comparison would take them for failed ones. */
+export function omitEditedChecks(baseline: MachineHealthBaseline, step: MachineStep, context: RunContext): MachineHealthBaseline {
+  const { answers } = baseline;
+  const configured = getConfiguredServiceChecks(step, context).map(({ name }) => name);
+  const isCheck = (probe: string) => probe.includes('://');
+  return answers === undefined ? baseline : { ...baseline, answers: answers.filter((name) => !isCheck(name) || configured.includes(name)) };
+}
+
+/** Lists the checks that the machine must pass in place of those that have been edited or removed since its baseline was recorded. */
+export function listEditedChecks(step: MachineStep, context: RunContext): readonly string[] {
+  const recorded = getRecordedLists(step, context);
+  const { answers: unchanged = [] } = omitEditedChecks(recorded, step, context);
+  const required = listRequiredProbes(recorded['answers'] ?? [], getConfiguredServiceChecks(step, context));
+  return required.filter((name) => !unchanged.includes(name));
 }
 
 export function getConfiguredServiceChecks(step: MachineStep, context: RunContext): readonly ServiceCheck[] {
