@@ -1,6 +1,7 @@
 /** Secrets as administrators really write them into commands and checks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RunEvent } from '../../src/model/run/event.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from '../cli/simulated-program.ts';
 import { buildSiteConfig, createSite } from './site.ts';
 import { listLeaks, readCommandViews, type Views } from './views.ts';
@@ -106,3 +107,42 @@ for (const setting of [
     assert.equal(await program.runs(), 2);
     assert.deepEqual(listLeaks({ log: program.log }, /madeUp/), []);
   });
+
+/** Kills the service while a command runs, and resumes the run with another configuration. */
+async function editAfterKill(program: SimulatedProgram, isStart: (event: RunEvent) => boolean, config: string): Promise<Views> {
+  const started = new Promise<void>((resolve) => (program.onRunEvent = (event) => (isStart(event) ? resolve() : undefined)));
+  await program.runsUntil(
+    ['run', '--service'],
+    started.then(() => program.clock.sleep(20_000)),
+  );
+  program.killService();
+  program.config = config;
+  await program.runs();
+  return { ...Object.fromEntries(program.disk.files), log: program.log };
+}
+
+test('withholds the output of a hook whose arguments may have been edited while it ran', async () => {
+  const buildConfig = (key: string) => JSON.stringify({ hooks: { pool: { for: 'run', before: ['/bin/leave', '-k', key] } } });
+  const files = { '/bin/leave': '#!/bin/sh\necho refused madeUp1\nsleep 60\nexit 1' };
+  const world = { nodes: { pve1: { files, pending: [{ name: 'tzdata', from: '1', to: '2' }] } } };
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: buildConfig('madeUp1') });
+  const views = await editAfterKill(program, ({ type }) => type === 'hook.started', buildConfig('madeUp2'));
+  assert.deepEqual(listLeaks(views, /madeUp/), []);
+  assert.match(program.log, /failed with exit code 1 \(not shown, because proxroll was interrupted/);
+});
+
+test("withholds the output of an update command if a check's key was edited while it ran", async () => {
+  const buildConfig = (key: string) =>
+    JSON.stringify({ guests: { patch: { app: { update: 'update-app', checks: [`http://app.example/?k=${key}`] } } } });
+  const inside = { updateCommand: { prints: ['used madeUp1'] } };
+  const program = await SimulatedProgram.make({
+    world: { nodes: { pve1: {} }, guests: { 110: { kind: 'lxc', name: 'app', on: 'pve1', inside } } },
+    ownNode: 'pve1',
+    config: buildConfig('madeUp1'),
+    services: { 'http://app.example': () => ({ status: 200, headers: {}, body: '' }) },
+  });
+  const isStart = (event: RunEvent) => event.type === 'step.started' && JSON.stringify(event).includes('update-app');
+  const views = await editAfterKill(program, isStart, buildConfig('madeUp2'));
+  assert.deepEqual(listLeaks(views, /madeUp/), []);
+  assert.match(program.log, /last output: not shown, because a check has been edited/);
+});

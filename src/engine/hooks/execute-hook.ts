@@ -14,9 +14,11 @@ import {
   type HookCompletion,
   type HookExecution,
 } from '../../model/run/hook.ts';
+import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';
 import { formatList } from '../../model/text/format.ts';
+import type { Redact } from '../../model/text/redact.ts';
 import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
@@ -48,7 +50,7 @@ export function findLastHookExecution(
 export async function executeHookCommand(call: HookCall, context: RunContext): Promise<HookCompletion> {
   const earlier = findLastHookExecution(call, context);
   if (earlier !== undefined && earlier.end === undefined) {
-    const completion = await waitForHookExecution(earlier, context);
+    const completion = await waitForHookExecution(earlier, createRecoveredOutputMask(earlier, context), context);
     const isSameCall =
       earlier.phase === call.phase && earlier.outcome === call.outcome && earlier.resumedPauses === countResumedPauses(context.state());
     if (isSameCall && completion.result.kind !== 'interrupted') return completion;
@@ -59,7 +61,18 @@ export async function executeHookCommand(call: HookCall, context: RunContext): P
   if (execution === undefined) throw new Error('the journaled hook is missing from the run state');
   // The journal has the command without its arguments.
   await retryLocalCommand(call, context, () => startUnit({ ...execution, command: call.command }, context));
-  return waitForHookExecution(execution, context);
+  return waitForHookExecution(execution, createConfiguredArgumentMask(call, context), context);
+}
+
+/** The configuration may have been edited since an earlier process started the command, so its arguments are unknown. */
+function createRecoveredOutputMask(execution: HookExecution, context: RunContext): Redact {
+  if (!isHookCommandMasked(execution.command)) return createConfiguredArgumentMask(execution, context);
+  return (output) => (output.trim() === '' ? '' : 'not shown, because proxroll was interrupted while the hook ran');
+}
+
+function createConfiguredArgumentMask({ hook }: HookCall, context: RunContext): Redact {
+  const { before = [], after = [] } = context.runtime.config.hooks[hook] ?? {};
+  return createArgvMask(before, after);
 }
 
 async function startUnit(execution: HookExecution, context: RunContext): Promise<void> {
@@ -74,7 +87,7 @@ async function startUnit(execution: HookExecution, context: RunContext): Promise
     throw new CommandFailedError(hostShell.host.name, ['systemd-run', `--unit=${unit}`], result);
 }
 
-async function waitForHookExecution(execution: HookExecution, context: RunContext): Promise<HookCompletion> {
+async function waitForHookExecution(execution: HookExecution, mask: Redact, context: RunContext): Promise<HookCompletion> {
   const hostShell = getLocalShell(context);
   const unit = hookUnitName(context.state().run, execution.number);
   const running: PendingPoll<void> = {
@@ -93,8 +106,7 @@ async function waitForHookExecution(execution: HookExecution, context: RunContex
   };
   const timeoutMs = execution.timeoutMs + 2 * hookUnitGraceMs;
   await waitUntil({ purpose: 'completion', timeoutMs, pollMs, maxPollMs: defaultMaxPollMs, createStopError, poll }, context);
-  const { before = [], after = [] } = context.runtime.config.hooks[execution.hook] ?? {};
-  const query = hookCompletionQuery(unit, createArgvMask(before, after));
+  const query = hookCompletionQuery(unit, mask);
   const completion = await retryLocalCommand(execution, context, () => runQuery(hostShell, query));
   await context.record({ type: 'hook.ended', number: execution.number, ...completion });
   if (completion.leftovers.length > 0)

@@ -18,7 +18,7 @@ import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { createShellCodeMask } from '../../../model/secrets/echoed-arguments.ts';
-import { isShortened } from '../../../model/secrets/public-form.ts';
+import { describeUrl, isShortened } from '../../../model/secrets/public-form.ts';
 import type { Redact } from '../../../model/text/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
@@ -35,7 +35,7 @@ import { osReleaseOrDefaultQuery } from '../clients/any-linux.ts';
 import { isHomeAssistantOs } from '../command-only.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { decideGuestRollback } from '../rollback/rollback-facts.ts';
-import { defineMachineStep } from './define-step.ts';
+import { defineMachineStep, getListRecordedBeforePatching } from './define-step.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../model/packages/approved-versions.ts';
 
@@ -145,12 +145,15 @@ function findUnchangedCommand(step: MachineStep, context: RunContext): string | 
   return update !== undefined && planUpdateCommand(update).sha256 === step.updateCommand?.sha256 ? update : undefined;
 }
 
-/** If the command was edited after it had started, its arguments are no longer known, so none of its output can be shown. */
+/** If the command or a check's query was edited during the run, its secrets are no longer known, so none of the output can be shown. */
 function createOutputMask(step: MachineStep, context: RunContext): Redact {
+  const withhold = (edited: string) => () => `not shown, because ${edited} has been edited; it is below ${updateJobsFolder} on the machine`;
   const command = findUnchangedCommand(step, context);
-  if (command !== undefined || !isShortened(step.updateCommand?.summary ?? ''))
-    return createShellCodeMask(command ?? '', getPlannedSettings(step, context).checks);
-  return () => `not shown, because the command has been edited; it is below ${updateJobsFolder} on the machine`;
+  if (command === undefined && isShortened(step.updateCommand?.summary ?? '')) return withhold('the command');
+  const { checks } = getPlannedSettings(step, context);
+  const passed = getListRecordedBeforePatching(step, 'answers', context) ?? [];
+  const isQueryLost = passed.some((name) => isShortened(name) && !checks.map(describeUrl).includes(name));
+  return isQueryLost ? withhold('a check') : createShellCodeMask(command ?? '', checks);
 }
 
 function usesRecipe(step: MachineStep, context: RunContext): boolean {
