@@ -169,7 +169,7 @@ function getDefaultStep(targets: FaultTargets, node: string): StepId {
   const own = listStepKinds(targets, node)[0];
   if (own !== undefined) return `pve/${node}/${own}`;
   const other = targets.plan.nodePlans.find((nodePlan) => nodePlan.rebootReasons.length > 0) ?? targets.plan.nodePlans[0];
-  if (other === undefined) throw new InvalidFaultError('the plan is empty, so there is no step that could fail');
+  if (other === undefined) throw new InvalidFaultError('this plan patches no node, so it has no step at which a node could fail');
   return `pve/${other.node}/${other.rebootReasons.length > 0 ? 'reboot' : (other.steps[0]?.kind ?? 'upgrade')}`;
 }
 

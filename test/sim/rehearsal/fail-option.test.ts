@@ -58,3 +58,6 @@ for (const [text, says] of wrong)
       () => parseFailOption(text, stage),
       (error: unknown) => error instanceof InvalidFaultError && says.test(error.message),
     ));
+
+test('explains that a node cannot fail in a plan that patches no node', () =>
+  assert.throws(() => parseFailOption('pve2 down', { ...stage, plan: { ...stage.plan, nodePlans: [] } }), /this plan patches no node/));
