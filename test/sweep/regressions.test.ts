@@ -37,3 +37,8 @@ test('the report names the guests that were stopped before a pause, although the
 
 test('the run after a confirmed rollback installs updates that have appeared since', () =>
   assertSurvives('rollback-of-a-named-kernel-spares-its-fix', 'repository moves', 155_000));
+
+test('a resumed run that is cut off still withdraws its request for HA maintenance before a backup is interrupted', async () => {
+  for (const fromMs of [52_000, 52_500, 53_000])
+    await assertSurvives('killed-with-an-unread-request-for-ha-maintenance', 'link cut for a minute', fromMs);
+});

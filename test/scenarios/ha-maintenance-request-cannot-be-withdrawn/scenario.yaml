@@ -1,4 +1,4 @@
-intent: A resumed run must warn if it cannot withdraw the request for HA maintenance that its last process left in the queue
+intent: A resumed run must warn and retry if it cannot withdraw the request for HA maintenance that its last process left in the queue
 world: three-nodes
 due: [pve2]
 guests:

@@ -15,7 +15,10 @@ import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
 import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
-import { catchTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
+import { catchTransientError, isTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
+import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
@@ -40,17 +43,16 @@ import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { hasOwnHaMaintenance, isWithdrawalInTime } from '../guest-decisions/ha-evacuation.ts';
 import type { DrainInterruption } from '../guest-decisions/situation.ts';
 
+/**
+ * Guests may stop or start while the step waits for its node, and HA maintenance moves all of them at once. So the cluster state is read
+ * again if it is older than this, which is the interval at which Proxmox VE updates the status of guests.
+ */
 const maxStateAgeMs = 10_000;
 
 interface BeforeMaintenance {
   readonly [key: string]: readonly string[];
   readonly services: readonly string[];
 }
-
-/**
- * Guests may stop or start while the step waits for its node, and HA maintenance moves all of them at once. So the cluster state is read
- * again if it is older than this, which is the interval at which Proxmox VE updates the status of guests.
- */
 
 export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, BeforeMaintenance> = {
   // The node's HA services are saved in the journal, because the HA manager forgets a service's original node if the service fails to start
@@ -183,22 +185,44 @@ export async function withdrawHaMaintenanceRequest(node: string, context: RunCon
   if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable') await sendMaintenanceRequest(node, 'disable', context);
 }
 
+const withdrawalRetryMs = 2000;
+
+/**
+ * Retries a withdrawal for up to `deadlines.maintenance`, because the request stays in the queue while the cluster is split or has no HA
+ * master. The warning stands from the first failure until the request is withdrawn.
+ */
+async function retryWithdrawal(withdraw: () => Promise<void>, failure: Omit<WarningEvent, 'type'>, context: RunContext): Promise<void> {
+  let warning: WarningEvent | undefined;
+  const poll = async (): Promise<PollResult<void>> => {
+    const error = await catchTransientError(withdraw);
+    if (error === undefined) return { value: undefined };
+    if (warning === undefined) {
+      warning = { type: 'warned', ...failure, headline: `${failure.headline} (${error.message})` };
+      await context.record(warning);
+    }
+    return { waitingFor: error.message, onTimeout: () => undefined };
+  };
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.maintenance);
+  await waitUntil({ purpose: 'report', timeoutMs, pollMs: withdrawalRetryMs, poll }, context);
+  if (getLastMaintenanceRequests(context).get(failure.subject)?.wanted === 'disable')
+    await retractRunWarning(warning, 'the request for HA maintenance is now withdrawn', context);
+}
+
 /** Withdraws the request for maintenance because the run is pausing or cancelled, unless it is too late for that. */
 export async function callOffHaMaintenance(node: string, interruption: DrainInterruption, context: RunContext): Promise<void> {
   if (!hasOwnHaMaintenance(node, context.state()) || mayFailbackCrossReleases(node, context)) return;
-  const error = await catchTransientError(async () => {
+  const withdraw = async (): Promise<void> => {
     if (!isWithdrawalInTime(node, interruption, knownValue(await readHaStatus(context)))) return;
     await withdrawHaMaintenanceRequest(node, context);
     if (!isHaMaintenanceWithdrawn(node, context.state().temporaryChanges))
       await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, hasEnded: true, isWithdrawn: true } });
-  });
-  if (error === undefined) return;
-  await context.record({
-    type: 'warned',
+  };
+  const failure = {
     subject: node,
-    headline: `cannot withdraw the request for HA maintenance, so the HA manager may still move guests off ${node} (${error.message})`,
+    headline: `cannot withdraw the request for HA maintenance, so the HA manager may still move guests off ${node}`,
     advice: `to withdraw it yourself: ha-manager crm-command node-maintenance disable ${node}`,
-  });
+  };
+  await retryWithdrawal(withdraw, failure, context);
 }
 
 /**
@@ -226,19 +250,28 @@ export async function assessPendingHaMaintenance(node: string, context: RunConte
  * long time before it sends its own, and nothing watches the server meanwhile.
  */
 export async function withdrawInheritedHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
-  if (!hasOwnHaMaintenance(node, context.state()) || !hasHaMaintenanceEnded(node, context.getClusterState().ha)) return;
-  const error = await catchTransientError(async () => {
-    const restartsServer = (await assessPendingHaMaintenance(node, context)) !== undefined;
-    if (restartsServer && hasHaMaintenanceEnded(node, knownValue(await readHaStatus(context))))
+  const { ha } = context.getClusterState();
+  if (!hasOwnHaMaintenance(node, context.state()) || (ha.known && !hasHaMaintenanceEnded(node, ha))) return;
+  const withdraw = async (): Promise<void> => {
+    if ((await mayRestartServer(node, context)) && hasHaMaintenanceEnded(node, knownValue(await readHaStatus(context))))
       await withdrawHaMaintenanceRequest(node, context);
-  });
-  if (error === undefined) return;
-  await context.record({
-    type: 'warned',
+  };
+  const failure = {
     subject: node,
-    headline: `cannot withdraw an earlier request for HA maintenance, so HA may restart a container that is in use (${error.message})`,
+    headline: 'cannot withdraw an earlier request for HA maintenance, so HA may restart a container that is in use',
     advice: `avoid backups and file transfers to the HA containers of ${node} until they have moved`,
-  });
+  };
+  await retryWithdrawal(withdraw, failure, context);
+}
+
+async function mayRestartServer(node: string, context: RunContext): Promise<boolean> {
+  try {
+    return (await assessPendingHaMaintenance(node, context)) !== undefined;
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    // A server that does not answer may be in use.
+    return true;
+  }
 }
 
 /** Policies and dependencies are only applied to running guests, so maintenance would move a starting one regardless of them. */

@@ -236,12 +236,33 @@ for (const [when, yaml, prepare, requests] of inherited)
 test('warns if it cannot withdraw the request of an earlier process', async () => {
   const harness = await EngineHarness.fromScenario(busyBackupServer);
   await harness.recordChanges(maintenance);
-  harness.faults.arm({ command: 'node-maintenance disable', does: { kind: 'fails', as: 'no-answer', when: 'before' } });
+  harness.faults.arm({ command: 'node-maintenance disable', times: 1000, does: { kind: 'fails', as: 'no-answer', when: 'before' } });
   await harness.drive(withdrawInheritedHaMaintenanceRequest('pve2', harness.context));
   assert.deepEqual(
     harness.listEvents('warned').map(({ subject }) => subject),
     ['pve2'],
   );
+});
+
+for (const [whose, withdraw] of [
+  ['an earlier process', ({ context }: EngineHarness) => withdrawInheritedHaMaintenanceRequest('pve2', context)],
+  ['a pausing run', ({ context }: EngineHarness) => callOffHaMaintenance('pve2', 'pause', context)],
+] as const)
+  test(`retries to withdraw the request of ${whose}, and then takes its warning back`, async () => {
+    const harness = await EngineHarness.fromScenario(busyBackupServer);
+    await harness.recordChanges(maintenance);
+    harness.faults.arm({ command: 'node-maintenance disable', times: 3, does: { kind: 'fails', as: 'no-answer', when: 'before' } });
+    await harness.drive(withdraw(harness));
+    assert.deepEqual([listRequests(harness), harness.context.state().warnings], [Array(4).fill('disable pve2'), []]);
+    assert.equal(harness.listEvents('warned').length, 2);
+  });
+
+test('withdraws the request of an earlier process if its server cannot be asked', async () => {
+  const harness = await EngineHarness.fromScenario(busyBackupServer);
+  await harness.recordChanges(maintenance);
+  harness.faults.arm({ host: 'pve2', times: 1000, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
+  await harness.drive(withdrawInheritedHaMaintenanceRequest('pve2', harness.context));
+  assert.deepEqual(listRequests(harness), ['disable pve2']);
 });
 
 test('names the node if the HA manager does not follow in time', () => {
@@ -314,7 +335,11 @@ test('keeps the request if the guests could not come back from a newer release',
 test('warns if the withdrawal fails, and still lists the maintenance', async () => {
   const harness = await EngineHarness.fromScenario(haVm);
   await enable(harness);
-  harness.faults.arm({ command: 'node-maintenance disable', does: { kind: 'exits', exitCode: 255, stdout: '', stderr: 'no quorum!' } });
+  harness.faults.arm({
+    command: 'node-maintenance disable',
+    times: 1000,
+    does: { kind: 'exits', exitCode: 255, stdout: '', stderr: 'no quorum!' },
+  });
   await harness.drive(callOffHaMaintenance('pve2', 'cancel', harness.context));
   const { temporaryChanges, warnings } = harness.context.state();
   assert.deepEqual(temporaryChanges, [maintenance]);
