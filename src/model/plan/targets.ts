@@ -32,6 +32,11 @@ export function listTargetsOfStage({ machines }: RunTargets, stage: string): rea
   return machines.flatMap((machine) => (machine.stage === stage ? [machine.name] : []));
 }
 
+/** A target has only a VMID if Proxmox VE did not know the guest's name at the start, as in the first seconds after a boot. */
+export function matchesTarget(title: string, target: string): boolean {
+  return title === target || title.startsWith(`${target} (`);
+}
+
 /** Returns a phrase such as `only pve2, tag:web`. */
 export function describeTargets({ requested }: RunTargets): string {
   return `only ${formatTruncatedList(requested)}`;

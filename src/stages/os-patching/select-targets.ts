@@ -1,6 +1,6 @@
 /** Limits the machines of a stage to the targets of the run. */
 import type { SkippedMachine } from '../../model/plan/plan.ts';
-import { listTargetsOfStage, type RunTargets } from '../../model/plan/targets.ts';
+import { listTargetsOfStage, matchesTarget, type RunTargets } from '../../model/plan/targets.ts';
 
 interface Selection<Machine> {
   readonly machines: readonly Machine[];
@@ -15,10 +15,13 @@ export function selectTargets<Machine extends { readonly title: string }>(
 ): Selection<Machine> {
   if (targets === undefined) return selection;
   const names = listTargetsOfStage(targets, stage);
-  const machines = selection.machines.filter(({ title }) => names.includes(title));
-  const skipped = selection.skippedMachines.filter(({ subject }) => names.includes(subject));
-  const found = new Set([...machines.map(({ title }) => title), ...skipped.map(({ subject }) => subject)]);
+  const isTarget = (title: string): boolean => names.some((name) => matchesTarget(title, name));
+  const machines = selection.machines.filter(({ title }) => isTarget(title));
+  const skipped = selection.skippedMachines.filter(({ subject }) => isTarget(subject));
+  const found = [...machines.map(({ title }) => title), ...skipped.map(({ subject }) => subject)];
   const why = 'this target can no longer be found in the cluster or in the configuration';
-  const missing = names.filter((name) => !found.has(name)).map((subject) => ({ subject, why, remedy: 'proxroll plan' }));
+  const missing = names
+    .filter((name) => !found.some((title) => matchesTarget(title, name)))
+    .map((subject) => ({ subject, why, remedy: 'proxroll plan' }));
   return { machines, skippedMachines: [...skipped, ...missing] };
 }

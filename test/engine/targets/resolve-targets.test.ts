@@ -166,3 +166,13 @@ test('lists a target that has vanished since the start, and does not take the gu
     ],
   });
 });
+
+test('finds a target whose name was unknown at the start', () => {
+  const machines = ['ct 110', 'ct 112'].map((name) => ({ stage: 'guests', name }));
+  const skippedMachines = [{ subject: 'ct 112 (shop)', why: 'stopped' }];
+  const selection = { machines: [{ title: 'ct 110 (pihole)' }, { title: 'ct 1100 (wiki)' }], skippedMachines };
+  assert.deepEqual(selectTargets(selection, 'guests', { requested: ['110', '112'], nodes: [], machines, unpatchedGuests: [] }), {
+    machines: [{ title: 'ct 110 (pihole)' }],
+    skippedMachines,
+  });
+});

@@ -1,6 +1,7 @@
 /** Says what a run may touch, so that a problem elsewhere does not block it. */
 import { isNodeExcluded } from '../../../config/node-settings.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { matchesTarget } from '../../../model/plan/targets.ts';
 import type { PreflightContext } from './check-context.ts';
 
 export type RunScopeContext = Pick<PreflightContext, 'cluster' | 'config' | 'scope'>;
@@ -23,7 +24,7 @@ function mayRunStage(stage: 'guests' | 'machines', { config, scope }: RunScopeCo
 
 export function mayPatchGuest(guest: GuestFacts, context: RunScopeContext): boolean {
   const targets = context.scope.when === 'start' ? context.scope.targets : undefined;
-  return targets?.machines.some(({ name }) => name === formatGuestTitle(guest)) ?? mayRunStage('guests', context);
+  return targets?.machines.some(({ name }) => matchesTarget(formatGuestTitle(guest), name)) ?? mayRunStage('guests', context);
 }
 
 /** Guests are moved or stopped for the update of a node, and for that of a storage server under `machines`. */
