@@ -51,7 +51,7 @@ export class SimGuest {
   readonly template: boolean;
   readonly tags: readonly string[];
   readonly pool: string | undefined;
-  readonly onBoot: boolean;
+  onBoot: boolean;
   readonly startMs: number | undefined;
   readonly ha: HaResourceSpec | undefined;
   disks: readonly SimGuestDisk[];

@@ -47,10 +47,8 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
     /^stop (?:it|them)$/,
     ({ problem, context }) => stopGuests(problem.headline.match(/(?:vm|ct) \d+[^;]* keeps? /g)?.join() ?? '', context),
   ],
-  [
-    /^stop those guests/,
-    ({ problem, context }) => stopGuests(problem.evidence.match(/its server is [^;]+; [^;]+/g)?.join() ?? '', context),
-  ],
+  [/^stop those guests .*turn off their start at boot/, keepConsumersStopped],
+  [/^stop those guests/, ({ problem, context }) => stopGuests(extractConsumers(problem.evidence), context)],
   [/^shut those guests down/, ({ problem, context }) => stopGuests(problem.evidence.match(/storage for [^;]+/g)?.join() ?? '', context)],
   [/^shut .+ down from inside the guest/, shutDownFromInside],
   [/\bstart (?:it|them)(?: manually|$)/, ({ guests, context }) => guests.map((guest) => startGuest(guest, context))],
@@ -195,6 +193,16 @@ function stopGuests(text: string, context: FaultContext): AdviceActions {
   if (guests.length === 0) return undefined;
   const stop = ({ vmid, shutdownMs }: SimGuest) => operatorFaults[shutdownMs === 'never' ? 'killsGuest' : 'stopsGuest'](vmid);
   return guests.filter(({ up }) => up).map((guest) => act(() => injectFault(context, stop(guest))));
+}
+
+function extractConsumers(evidence: string): string {
+  return evidence.match(/its server is [^;]+; [^;]+/g)?.join() ?? '';
+}
+
+function keepConsumersStopped({ problem, context }: Instruction): AdviceActions {
+  const consumers = extractConsumers(problem.evidence);
+  const starting = listNamedGuests(consumers, context).filter(({ onBoot }) => onBoot);
+  return stopGuests(consumers, context)?.concat(starting.map((guest) => act(() => void (guest.onBoot = false))));
 }
 
 /** A guest that ignores the request of its node can still be shut down from its own console, unless it hangs. */

@@ -153,19 +153,19 @@ interferes internal internet interpret interrupt interrupted interruption interr
 investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_running iscertain iscsi
 iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue issued issuer issues it item items iterations its itself j
 job job-failed job_name jobs join joined journal journal_stream journalctl journaldamagederror journaled journals json judged
-judging just k kb keep keep-all keep-back keep-kernel keeps kept kernel kernel-core kernel-errors kernel-log kernel-pin
-kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors
-kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec
-kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know known known_hosts
-knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check
-last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes
-lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets level lib
-lib64 libc6 libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib
-limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes
-limits.root_used_percent line line.trim lines lines.indexof lines.slice link linked links linstor linux linux-image
-linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers
-listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration
-live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
+judging just k kb keep keep-all keep-back keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log
+kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
+kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length
+kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know
+known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger
+largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le
+lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length
+less let lets level lib lib64 libc6 libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
+limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
+limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice link linked links linstor linux
+linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units
+list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated
+live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
 loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm
 local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read logfiles
 logged logger logging login logins logs lone long long-term longer longest longoffset look looks loop loopback lose loses

@@ -166,7 +166,7 @@ function proposeFixes(
     ...(canStopAll && toStop.length > 0
       ? [buildGuestPolicyFix(`let proxroll shut down ${names} while ${node} reboots`, 'shutdown', toStop, context)]
       : []),
-    { how: 'stop those guests before the run, or move their disks to another storage' },
+    { how: 'stop those guests before the run and turn off their start at boot, or move their disks to another storage' },
     ...(hasHaGuest
       ? []
       : [buildGuestPolicyFix('accept that the guests hang, and that they stop when their own node reboots', 'leave', stalled, context)]),
