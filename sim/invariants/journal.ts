@@ -92,7 +92,11 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   const unreverted = listUnrevertedChanges(journal);
   const open = unreverted.find((change) => !reported.some((line) => line.includes(change)));
   if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
-  const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
+  const isOperatorMaintenance = (node: string): boolean =>
+    atStart.maintenance.includes(node) ||
+    (facts.some(({ event }) => getFaultEffect(event, 'puts-into-maintenance')?.node === node) &&
+      !journal.some(({ event }) => event.type === 'change.made' && event.change.kind === 'ha-maintenance' && event.change.node === node));
+  const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !isOperatorMaintenance(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
   const blocked = world.nodes.find(
     ({ name, files }) =>
