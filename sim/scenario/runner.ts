@@ -262,7 +262,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return { kind: 'finished' };
       const entries = timer === undefined ? journal.slice(week.journalLength) : [];
       if (entries.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
-      const settled = options.resumePolicy === undefined ? undefined : findEndingOfCancelledRun();
+      const isScheduledStart = timer !== undefined && isTimerNext;
+      const settled = options.resumePolicy === undefined || isScheduledStart ? undefined : findEndingOfCancelledRun();
       if (settled !== undefined) return settled;
       stop = new AbortController();
       away = false;
@@ -367,7 +368,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         });
   /** When the timer's days are over, the scenario counts as finished unless a run is still paused. */
   const timerEnding = timer?.done.then(
-    (): ScenarioEnding => (hasUnfinishedRun() ? earlierEndings.at(-1) : undefined) ?? { kind: 'finished' },
+    (): ScenarioEnding =>
+      (hasUnfinishedRun() ? earlierEndings.filter(({ kind }) => kind !== 'finished').at(-1) : undefined) ?? { kind: 'finished' },
   );
   /** Faults restart the simulated service whether or not a run is waiting for it. That must not start a new run after a cancellation. */
   const findEndingOfCancelledRun = (): ScenarioEnding | undefined => {

@@ -8,7 +8,7 @@ import type { ScheduledTimerStart } from '../invariants/history.ts';
 
 export interface ScheduleTimerOptions {
   readonly world: World;
-  readonly agent: Pick<SimAgent<unknown>, 'alive' | 'disk' | 'ownNode'>;
+  readonly agent: Pick<SimAgent<unknown>, 'alive' | 'clockAheadMs' | 'disk' | 'ownNode'>;
   readonly days: number;
   readonly getConfig: () => unknown;
   readonly startService: () => void;
@@ -57,7 +57,7 @@ export class ScheduleTimer {
   onServiceEnd(): void {
     const { world, agent } = this.#options;
     const wakeAtMs = Number(agent.disk.files.get(wakeTimePath)) * 1000;
-    this.#wakeAtMs = wakeAtMs > world.timers.now() ? wakeAtMs : Infinity;
+    this.#wakeAtMs = wakeAtMs > world.timers.now() + agent.clockAheadMs ? wakeAtMs : Infinity;
     if (agent.disk.files.delete(markerPath)) this.#startQueueTimer();
   }
 
@@ -79,11 +79,14 @@ export class ScheduleTimer {
   #fire(): void {
     const { world, agent, startService } = this.#options;
     const atMs = world.timers.now();
-    const due = [...this.#listStartMinutes()].flatMap(([schedule, minutes]) => (minutes.has(atMs / minuteMs) ? [schedule] : []));
+    const wallMs = atMs + agent.clockAheadMs;
+    const due = [...this.#listStartMinutes()].flatMap(([schedule, minutes]) =>
+      minutes.has(Math.floor(wallMs / minuteMs)) ? [schedule] : [],
+    );
     const hasFired = world.node(agent.ownNode).alive;
     this.starts.push(...due.map((schedule) => ({ schedule, atMs, hasFired })));
     if (due.length > 0 && hasFired && !agent.alive) startService();
-    if (atMs < this.#wakeAtMs || !hasFired) return;
+    if (wallMs < this.#wakeAtMs || !hasFired) return;
     this.#wakeAtMs = Infinity;
     this.onScheduleApplied();
   }

@@ -11,14 +11,17 @@ import type { ScenarioResult } from '../../sim/scenario/runner.ts';
 export function listCancellationProblems(
   { ending, history, cancelledAt = 0 }: ScenarioResult,
   mayLeaveChanges: boolean,
+  hasTimer = false,
 ): readonly string[] {
   const later = history.journal.slice(cancelledAt).map(({ event }) => event);
-  if (ending.kind === 'finished') {
+  // The timer of a scenario with several days begins other runs after the cancelled one.
+  const isFollowed = later.find(({ type }) => type === 'run.abandoned' || type === 'run.began')?.type === 'run.abandoned' && hasTimer;
+  if (ending.kind === 'finished' && !isFollowed) {
     const isLost = later.some(({ type }) => type === 'run.began') && history.world.log.commands.length > 0;
     return isLost ? ['the start was cancelled during its checks, but the run began and finished'] : [];
   }
   if (ending.kind === 'blocked') return [];
-  if (ending.kind !== 'abandoned') return [`the run was cancelled, but it ended as ${ending.kind}`];
+  if (ending.kind !== 'abandoned' && ending.kind !== 'finished') return [`the run was cancelled, but it ended as ${ending.kind}`];
   const outstanding = later.flatMap((event) => (event.type === 'run.abandoned' ? event.outstanding : []));
   if (outstanding.length > 0) return mayLeaveChanges ? [] : [`the cancelled run left temporary changes: ${outstanding.join('; ')}`];
   const unreported = checkTemporaryChangesReverted({ ...history, finished: true });

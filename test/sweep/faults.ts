@@ -16,7 +16,7 @@ import type { PrintedProblem } from '../../sim/operator/advice.ts';
 import { SimOperator } from '../../sim/operator/operator.ts';
 import { runScenario } from '../../sim/scenario/runner.ts';
 import type { AgentMain, ScenarioResult } from '../../sim/scenario/runner.ts';
-import type { ResumePolicy } from '../../sim/scenario/runner-types.ts';
+import type { ResumePolicy, ScenarioEnding } from '../../sim/scenario/runner-types.ts';
 import type { ScenarioExpectations, Scenario } from '../../sim/scenario/scenario.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../../sim/runtime/shell.ts';
 import { InjectionPointCollector, type InjectionPointKind } from './injection-points.ts';
@@ -137,17 +137,32 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
     return is;
   };
   const expect = fault.harms === undefined ? scenario.expect : relaxExpectations(scenario, fault.harms);
-  const addsWindows = fault.windows !== undefined && !('windows' in scenario.config);
+  const addsWindows = fault.windows !== undefined && !hasOwnWindows(scenario);
   const config = addsWindows ? { ...scenario.config, windows: fault.windows, time_zone: 'UTC' } : scenario.config;
   const rehearsal = await runScenario({ ...scenario, config, expect: fault.changesOutcome === true ? { run: expect.run } : expect }, main, {
     hooks: [fault.at(isTarget)],
     resumePolicy: {
       ...buildResumePolicy(config, expect.run === 'blocked'),
-      ...(addsWindows ? { getWindowWaitMs: createWindowWait(config) } : {}),
+      ...(addsWindows ? { getWindowWaitMs: createWaitUnlessNodeIsOff(config) } : {}),
     },
     settleMs,
   });
   return { rehearsal, count, wrong: findProblems(rehearsal, scenario, fault) };
+}
+
+function hasOwnWindows({ config }: Scenario): boolean {
+  return 'windows' in config || Object.values(configSchema.parse(config).schedules).some(({ windows }) => windows !== undefined);
+}
+
+/** The timer puts a run off from window to window while a node is off, so the operator has to step in. */
+function createWaitUnlessNodeIsOff(config: Scenario['config']): NonNullable<ResumePolicy['getWindowWaitMs']> {
+  const getWaitMs = createWindowWait(config);
+  return (context, ending) => {
+    const headline = ending.kind === 'paused' ? ending.headline : undefined;
+    return context.world.nodes.some(({ name, alive }) => !alive && headline === `${name} is offline`)
+      ? undefined
+      : getWaitMs(context, ending);
+  };
 }
 
 /**
@@ -157,7 +172,7 @@ export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, 
  */
 function findProblems(
   result: ScenarioResult,
-  { expect, world, drain, do: allActions }: Scenario,
+  { expect, world, drain, days, do: allActions }: Scenario,
   { title, harms }: SweepFault,
 ): readonly string[] {
   const { ending, problems, earlierEndings, cancelledAt } = result;
@@ -167,7 +182,10 @@ function findProblems(
   // A hook that fails in the scenario stays due, and the cancelled run must list it.
   const hasHookFailed = result.log.some((line) => /hook \S+ after .*: (failed with exit code|printed more than)/.test(line));
   if (title === 'cancelled' && cancelledAt !== undefined)
-    return [...broken, ...listCancellationProblems(result, actions.length > 0 || hasHookFailed || expect.run !== 'finished')];
+    return [
+      ...broken,
+      ...listCancellationProblems(result, actions.length > 0 || hasHookFailed || expect.run !== 'finished', days !== undefined),
+    ];
   // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
   const isServed = Object.values(world.storages ?? {}).some(({ servedBy }) => servedBy !== undefined);
   const stayDown =
@@ -176,6 +194,14 @@ function findProblems(
   // A client works at a fixed time, so a delayed run may find the server busy before it has stopped any guest.
   const hasClientWork = Object.values(world.machines ?? {}).some(({ work = [] }) => work.length > 0);
   const due = hasClientWork ? problems.filter((text) => !/: interruptions is 0, expected \d+$/.test(text)) : problems;
+  // Nobody answers a pause in a scenario with `days`, and they may end before the next window. A power cut during the trial of a kernel
+  // looks like its crash.
+  const mayStayPaused = (one: ScenarioEnding): boolean =>
+    one.kind === 'paused' &&
+    (title === 'window closes'
+      ? one.code === 'window.closed'
+      : (harms === 'peer' || harms === 'power') && /^kernel \S+ has failed/.test(one.headline ?? ''));
+  if (days !== undefined && mayStayPaused(ending)) return due.filter((text) => !text.startsWith('run: the outcome is paused'));
   // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
   if (expect.run === 'finished' && actions.length === 0 && !stayDown)
     return earlierEndings.length === 0 ? due : due.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
