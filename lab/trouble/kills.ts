@@ -32,6 +32,7 @@ const runMs = 120_000;
  * bunch up the last kills, and a higher one would miss them.
  */
 const expectedStepCount = 29;
+const finalStepCount = 6;
 
 interface Kill {
   readonly atMs: number;
@@ -50,7 +51,7 @@ export async function proveKills(plan: FaultProofOptions): Promise<readonly Verd
   let processStartMs = startedMs;
   while (done.length < killCount) {
     const left = 1 - Math.min(1, (await countFinishedSteps(fixture)) / expectedStepCount);
-    await delay((2 * moments.next() * runMs * left) / (killCount - done.length + 1));
+    await waitUnlessRunIsEnding(fixture, (2 * moments.next() * runMs * left) / (killCount - done.length + 1));
     if (await isRunFinished(fixture)) break;
     const kill = await killAndStart(fixture, processStartMs);
     if (kill === undefined) continue;
@@ -112,6 +113,14 @@ async function verifyWatchdogRecovery(fixture: ClusterFixture): Promise<readonly
     'journalctl -u proxroll -u proxroll-resume --no-pager --output=cat | grep -iE "watchdog|interrupted"',
   );
   return [...(stdout.split('Watchdog timeout').length === 2 ? [] : [stdout]), ...(resumed ? [] : ['the run was not resumed'])];
+}
+
+/** A long random wait could outlast the run, so among the final steps it ends as soon as one of them does. */
+async function waitUnlessRunIsEnding(fixture: ClusterFixture, ms: number): Promise<void> {
+  const endMs = Date.now() + ms;
+  const finishedBefore = await countFinishedSteps(fixture);
+  const limit = Math.max(finishedBefore + 1, expectedStepCount - finalStepCount);
+  while (Date.now() < endMs && (await countFinishedSteps(fixture)) < limit) await delay(Math.min(500, endMs - Date.now()));
 }
 
 async function countFinishedSteps({ carrier }: ClusterFixture): Promise<number> {
