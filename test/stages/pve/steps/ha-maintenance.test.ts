@@ -260,7 +260,7 @@ for (const [whose, withdraw] of [
 test('withdraws the request of an earlier process if its server cannot be asked', async () => {
   const harness = await EngineHarness.fromScenario(busyBackupServer);
   await harness.recordChanges(maintenance);
-  harness.faults.arm({ host: 'pve2', times: 1000, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
+  harness.faults.arm({ host: 'ct 110 (pbs)', times: 1000, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
   await harness.drive(withdrawInheritedHaMaintenanceRequest('pve2', harness.context));
   assert.deepEqual(listRequests(harness), ['disable pve2']);
 });
