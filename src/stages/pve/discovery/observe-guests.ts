@@ -45,7 +45,9 @@ export interface GuestAndHaState {
 export async function readGuestAndHaState(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
   const files = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
   const macs = mapMacsToVmids(valueOrDefault(files.configs, new Map<number, GuestConfigFile>()));
-  return { ...(await buildGuestAndHaState(files, local, nowMs)), macs };
+  const state = await buildGuestAndHaState(files, local, nowMs);
+  // Without the HA state, every guest would pass for one that HA does not manage, and the gates for HA guests would be skipped.
+  return { ...state, guests: state.guests.known && !state.ha.known ? state.ha : state.guests, macs };
 }
 
 /** Like `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */

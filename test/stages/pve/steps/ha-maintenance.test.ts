@@ -265,6 +265,27 @@ test('withdraws the request of an earlier process if its server cannot be asked'
   assert.deepEqual(listRequests(harness), ['disable pve2']);
 });
 
+/** Only the command for the HA files fails, so the rest of the cluster state is read as usual. */
+async function refreshWithoutHaState(harness: EngineHarness): Promise<void> {
+  harness.faults.arm({ command: 'manager_status', does: { kind: 'exits', exitCode: 2, stdout: '', stderr: '' } });
+  assert.equal((await harness.drive(harness.context.refreshClusterState())).ha.known, false);
+}
+
+test('finds the busy server that maintenance would restart, although the last read of the HA state has failed', async () => {
+  const harness = await EngineHarness.fromScenario(busyBackupServer);
+  await refreshWithoutHaState(harness);
+  const dependencies = await harness.drive(Promise.resolve(haMaintenanceOnHandler.dependencies?.(on, memo, harness.context)));
+  assert.deepEqual(dependencies, [{ known: true, value: { kind: 'backup-server', runningTasks: 1, provider: 'ct 110 (pbs)' } }]);
+});
+
+test('withdraws the request of an earlier process, although the last read of the HA state has failed', async () => {
+  const harness = await EngineHarness.fromScenario(busyBackupServer);
+  await harness.recordChanges(maintenance);
+  await refreshWithoutHaState(harness);
+  await harness.drive(withdrawInheritedHaMaintenanceRequest('pve2', harness.context));
+  assert.deepEqual(listRequests(harness), ['disable pve2']);
+});
+
 test('names the node if the HA manager does not follow in time', () => {
   const pauses = [haMaintenanceOnHandler.onTimeout(on, ''), haMaintenanceOffHandler.onTimeout(off, '')];
   assert.deepEqual(
