@@ -43,6 +43,7 @@ test('naming the server of a storage of an unknown type ends that refusal', asyn
 });
 
 for (const [seed, obstacle] of [
+  [20, 'a guest that must stay stopped while its storage server is down'],
   [87000019, 'an HA cluster whose first node is switched off'],
   [87000027, 'two misplaced canaries, of which one would not return to its node'],
   [87000093, 'a target node that must be patched on its own first'],

@@ -317,6 +317,7 @@ const guestSentences: readonly Sentence[] = [
       })),
   ],
   [/stop (?:it|them)\b/, (site, { vmids }) => stopGuests(site, vmids)],
+  [/turn off their start at boot/, (site, { problem }) => editGuests(site, listVmids(problem.evidence), () => ({ onBoot: false }))],
   [/stop those guests before the run/, (site, { problem }) => stopGuests(site, listVmids(problem.evidence))],
   [/shut down (.*?) before the run/, (site, { words }) => stopGuests(site, listVmids(words[0] ?? ''))],
   [
