@@ -9,6 +9,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { createFileStateStore } from '../src/adapters/files/file-store.ts';
+import { createSystemClock } from '../src/adapters/process/system-clock.ts';
+import { updateMachineRecords } from '../src/engine/records/record-store.ts';
 import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
 import { inventoryPath } from '../src/engine/inventory/inventory-file.ts';
 import { serializeInventory } from '../src/engine/inventory/inventory-format.ts';
@@ -44,6 +47,8 @@ export const webPageBenchmark: Benchmark = {
       const before = `202611${String(10 + at)}-0400-aaaa`;
       await writeFileWithFolders(join(folder, 'state', getJournalPath(before)), buildJournalText(before, events));
     }
+    // A real run stores the machine records when it begins. Without them, the server would read all earlier journals for each event.
+    await updateMachineRecords({ store: createFileStateStore(join(folder, 'state')), clock: createSystemClock() }, (records) => records);
     await writeFileWithFolders(join(folder, 'state', inventoryPath), serializeInventory(buildLargeInventory(site)));
     await writeFile(join(journal, '../snapshot.json'), JSON.stringify(buildLargeClusterState(site), null, 2));
     const { key, cert } = createSelfSignedCertificate();
