@@ -1,4 +1,5 @@
 /** One node whose containers are patched every night, with the whole program and its messages. */
+import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
@@ -17,7 +18,12 @@ export class NightlySite {
     program.onTold = (_receiver, message) => void this.messages.push(message);
   }
 
-  static async create(guests: Record<number, GuestSpec>, config: string, schedule = 'targets: type:ct'): Promise<NightlySite> {
+  static async create(
+    guests: Record<number, GuestSpec>,
+    config: string,
+    schedule = 'targets: type:ct',
+    hooks: readonly ShellHooks[] = [],
+  ): Promise<NightlySite> {
     const storages = { zfs: { type: 'zfspool', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
     const common = `time_zone: UTC\nreceivers: { us: { kind: mail, to: [root] } }\nschedules: { nightly: { schedule: daily 03:00, ${schedule} } }`;
     const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
@@ -27,6 +33,7 @@ export class NightlySite {
         ownNode: 'pve1',
         config: `${common}\n${config}\n`,
         mail,
+        hooks,
       }),
     );
   }
