@@ -22,7 +22,7 @@ export class NightlySite {
     guests: Record<number, GuestSpec>,
     config: string,
     schedule = 'targets: type:ct',
-    hooks: readonly ShellHooks[] = [],
+    shellHooks: readonly ShellHooks[] = [],
   ): Promise<NightlySite> {
     const storages = { zfs: { type: 'zfspool', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
     const common = `time_zone: UTC\nreceivers: { us: { kind: mail, to: [root] } }\nschedules: { nightly: { schedule: daily 03:00, ${schedule} } }`;
@@ -33,7 +33,7 @@ export class NightlySite {
         ownNode: 'pve1',
         config: `${common}\n${config}\n`,
         mail,
-        hooks,
+        hooks: shellHooks,
       }),
     );
   }

@@ -6,9 +6,9 @@ import { buildContainer, NightlySite, securityFix } from '../../engine/records/n
 test('patches no guest while the HA state is unreadable, reminds weekly, and continues by itself afterwards', async () => {
   const faults = new CallFaultInjector();
   faults.arm({ command: 'manager_status', times: Infinity, does: { kind: 'exits', exitCode: 2, stdout: '', stderr: '' } });
-  const hooks = [faults];
+  const shellHooks = [faults];
   const guests = { 110: buildContainer('web', { pending: [securityFix] }) };
-  const site = await NightlySite.create(guests, 'guests.patch: { type:ct: {} }', 'targets: type:ct', hooks);
+  const site = await NightlySite.create(guests, 'guests.patch: { type:ct: {} }', 'targets: type:ct', shellHooks);
   const installed: string[] = [];
   site.program.world.log.listen(({ event }) => event.type === 'package.changed' && installed.push(event.name));
 
@@ -20,8 +20,11 @@ test('patches no guest while the HA state is unreadable, reminds weekly, and con
   );
   assert.match((await site.program.calls(['status'])).out, /not started: 2026-03-10/);
 
-  hooks.pop();
+  // Each run reads this list anew, so removing the injector ends the fault.
+  shellHooks.pop();
   await site.passNights();
   assert.deepEqual(installed, [securityFix.name]);
-  assert.doesNotMatch((await site.program.calls(['status'])).out, /not started/);
+  const { out: status } = await site.program.calls(['status']);
+  assert.match(status, /last run: 2026-03-11 \S+, finished/);
+  assert.doesNotMatch(status, /not started/);
 });
