@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-export const previousRelease = { version: '0.6.0', commit: '8fd48e2e2af77de9b505b15fb46ec9cb739cce56' };
+export const previousRelease = { version: '0.7.0', commit: 'cf805d2ecc092c4ba16b25fbdd78e4cf2da62e6a' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
