@@ -40,6 +40,12 @@ export const proofCatalog = {
     // The proof measures write stalls, so it reserves more CPU time than it uses.
     cost: { minutes: 23, cores: 1.5, memoryGib: 3 },
   },
+  applications: {
+    usage: 'DEB [--only NAME,...] [--at-once N] [--record]',
+    summary: "scores the verdicts on sound and breaking updates of Debian's databases, web servers and other services",
+    variants: bothSuites,
+    cost: { minutes: 12, cores: 1.5, memoryGib: 6 },
+  },
   machines: {
     usage: 'DEB',
     summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
 import { recordPass, skipPassedParts } from '../test/runner/checkpoints.ts';
+import { applicationCases } from './applications/cases.ts';
 import { cephProofParts } from './ceph/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
@@ -85,6 +86,7 @@ async function main(): Promise<number> {
 function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
+  if (command === 'applications') return only.every((name) => Object.hasOwn(applicationCases, name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
 
@@ -109,10 +111,16 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
 }
 
 /** Downloads what this proof needs in addition to the base file system. */
-async function downloadProofDependencies({ command, suite, previous, ceph, installsFromGit }: LabRequest, tools: LabTools): Promise<void> {
+async function downloadProofDependencies(
+  { command, suite, only, previous, ceph, installsFromGit }: LabRequest,
+  tools: LabTools,
+): Promise<void> {
   switch (ceph === true ? 'ceph' : command) {
     case 'ceph':
       await prepareBaseFileSystem('trixie', tools, (await import('./ceph/packages.ts')).cephPackages);
+      break;
+    case 'applications':
+      await (await import('./applications/prove.ts')).downloadApplications(suite, only);
       break;
     case 'run':
       if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);
@@ -176,7 +184,8 @@ async function runProofs(wanted: readonly ProofRun[], request: LabRequest, tools
     const options = ['--suite', suite, ...variant];
     const startedMs = Date.now();
     const installsFromGit = isGitInstallation(run);
-    const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite, installsFromGit }, tools)
+    const only = variant.includes('--only') ? (variant[variant.indexOf('--only') + 1]?.split(',') ?? []) : [];
+    const { exitCode, workedMs } = await downloadProofDependencies({ ...request, command: proof, suite, only, installsFromGit }, tools)
       .then(() =>
         runWithTimeout(getProofTimeoutMinutes(cost), stop, (signal) =>
           runInNewLab([proof, request.deb, ...options, ...shared], signal, 'shown when it is over'),

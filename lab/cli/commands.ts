@@ -1,5 +1,6 @@
 /** This file dispatches the commands that run inside the lab's namespaces. */
 import { proveAlertmanager } from '../alertmanager/prove.ts';
+import { proveApplications } from '../applications/prove.ts';
 import { proveApt } from '../apt/prove.ts';
 import { proveBadUpdates } from '../bad-updates/prove.ts';
 import { isProofName, type ProofName } from '../catalog.ts';
@@ -45,6 +46,7 @@ import { proveNights } from '../patching/nights.ts';
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
   ceph: proveCeph,
+  applications: proveApplications,
   machines: proveMachines,
   patching: provePatching,
   'release-upgrade': proveReleaseUpgrade,

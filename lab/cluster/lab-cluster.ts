@@ -82,20 +82,36 @@ export class LabCluster {
     await createSwitch();
     if (plan.secondLink === true) await createSecondSwitch();
     await repository.serve();
+    return LabCluster.#createHosts(plan, labRun, repository, [layer, base], 1);
+  }
 
-    const names = Array.from({ length: plan.nodes }, (_, position) => `pve${position + 1}`);
+  /** Creates a powered-off node that belongs to no cluster, and shares only the switch and the repository with this one. */
+  async makeSeparateNode(index: number, labRun: LabRun): Promise<LabCluster> {
+    const ownRun = { ...labRun, folder: join(labRun.folder, `pve${index}`) };
+    return LabCluster.#createHosts({ ...this.plan, nodes: 1 }, ownRun, this.repository, this.node('pve1').host.plan.layers, index);
+  }
+
+  static async #createHosts(
+    plan: LabClusterOptions,
+    labRun: LabRun,
+    repository: LabAptRepository,
+    layers: readonly string[],
+    firstIndex: number,
+  ): Promise<LabCluster> {
+    const tools = await prepareTools();
+    const names = Array.from({ length: plan.nodes }, (_, position) => `pve${position + firstIndex}`);
     const pmxcfs = new Pmxcfs(join(labRun.folder, 'pve'), names);
     await pmxcfs.prepare();
     const answers = join(labRun.folder, 'answers');
     const nodes: LabNode[] = [];
     const cluster = new LabCluster(plan, labRun.folder, nodes, pmxcfs, repository, new LabSsh(labRun.folder));
     for (const [position, name] of names.entries()) {
-      const index = position + 1;
+      const index = position + firstIndex;
       const agents = join(cluster.agents, name);
       await mkdir(agents, { recursive: true });
       const binds = [...pmxcfs.binds(name), [answers, '/run/proxroll-lab'] as const, [agents, '/run/qemu-server'] as const];
       const more = plan.secondLink === true ? { secondLink: true as const } : {};
-      const hostPlan = { name, index, layers: [layer, base], binds, ...more };
+      const hostPlan = { name, index, layers, binds, ...more };
       const host = new LabHost(hostPlan, labRun, tools, (event) => cluster.record.add(event), plan.firmwareMs);
       await host.prepare();
       nodes.push({ name, index, address: getHostAddress(index), host });

@@ -11,18 +11,26 @@ export const registryAddress = '127.0.0.1:5000';
  * The engine is configured to do without what a lab host does not offer. Its disk is an overlay, on which overlay2 cannot work.
  * systemd-nspawn denies the kernel's key ring and BPF, so runc creates no key ring and tolerates the lack of a device filter.
  */
-const runtimeScript = '#!/bin/sh\nexec runc --rootless=true "$@"\n';
+const runtimeScript = `#!/bin/sh
+for word; do shift; set -- "$@" "$word"; [ "$word" != create ] || set -- "$@" --no-new-keyring; done
+exec runc --rootless=true "$@"
+`;
 const engineConfig = {
   'storage-driver': 'vfs',
   'exec-opts': ['native.cgroupdriver=cgroupfs'],
   'default-runtime': 'lab',
-  runtimes: { lab: { runtimeType: 'io.containerd.runc.v2', options: { NoNewKeyring: true, BinaryName: '/usr/local/bin/lab-runc' } } },
+  runtimes: { lab: { path: '/usr/local/bin/lab-runc' } },
 };
 const registryConfig = {
   version: '0.1',
   storage: { filesystem: { rootdirectory: '/var/lib/docker-registry' } },
   http: { addr: registryAddress },
 };
+
+export async function configureDockerEngine(root: string): Promise<void> {
+  await writeFile(join(root, 'usr/local/bin/lab-runc'), runtimeScript, { mode: 0o755 });
+  await writeFile(join(root, 'etc/docker/daemon.json'), JSON.stringify(engineConfig));
+}
 
 export interface Container {
   readonly id: string;
@@ -40,8 +48,7 @@ export class DockerGuest {
 
   static async boot(system: BootedGuestSystem, cluster: LabCluster): Promise<DockerGuest> {
     const { root } = system.host;
-    await writeFile(join(root, 'usr/local/bin/lab-runc'), runtimeScript, { mode: 0o755 });
-    await writeFile(join(root, 'etc/docker/daemon.json'), JSON.stringify(engineConfig));
+    await configureDockerEngine(root);
     await writeFile(join(root, 'etc/docker/registry/config.yml'), JSON.stringify(registryConfig));
     await system.switchOn();
     const guest = new DockerGuest(system, cluster);

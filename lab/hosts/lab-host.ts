@@ -3,7 +3,7 @@
  * freeze it, and delay or prevent its return from a reboot.
  */
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdir, open, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -140,9 +140,29 @@ export class LabHost {
     await this.off();
   }
 
+  /** Cuts the power for good, and frees the memory of a disk with a size of its own. */
+  async discard(): Promise<void> {
+    await this.pullPlug();
+    await run(['umount', '--lazy', this.root]);
+    await rm(join(this.#disk, 'upper'), { recursive: true });
+  }
+
   /** Freezes or thaws all of the host's processes. A frozen host still answers ping and accepts TCP connections. */
   async freeze(frozen: boolean): Promise<void> {
     await writeFile(join(this.#cgroup, 'cgroup.freeze'), frozen ? '1' : '0');
+  }
+
+  /** The cgroup that the running host sees as its root. */
+  get rootCgroup(): string {
+    return join(this.#cgroup, 'payload');
+  }
+
+  /** Returns the ID of the host's init process outside the host, or `undefined` if systemd is not running. */
+  async findInitPid(): Promise<string | undefined> {
+    const readIfPresent = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
+    for (const pid of (await readIfPresent(join(this.rootCgroup, 'init.scope/cgroup.procs'))).match(/\d+/g) ?? [])
+      if (/^NSpid:.*\s1$/m.test(await readIfPresent(`/proc/${pid}/status`))) return pid;
+    return undefined;
   }
 
   /** Cuts or restores the host's link at the switch. A cut link stays cut across reboots. */

@@ -47,7 +47,7 @@ export async function publishRebuiltPackages(cluster: LabCluster, isSelected: (c
   return version;
 }
 
-function readControlField(control: string, field: string): string {
+export function readControlField(control: string, field: string): string {
   const value = new RegExp(`^${field}: (.+)$`, 'm').exec(control)?.[1];
   if (value === undefined) throw new Error(`dpkg's status entry has no ${field} field: ${control}`);
   return value;
