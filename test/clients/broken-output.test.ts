@@ -14,7 +14,6 @@ import { assertUnparsable, parsed } from './command-results.ts';
 
 /** For these queries, empty output is a valid result, such as no held packages or no failed units. */
 const mayBeSilent = new Set([
-  'replacedMappedFilesQuery',
   'rebootRequestingPackagesQuery',
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],

@@ -23,7 +23,8 @@ import { simulatePct } from '../guests/pct.ts';
 import { simulateQm } from '../guests/qm.ts';
 import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
-import { replacedMappedFilesScript } from '../../../src/clients/linux/processes.ts';
+import { loadedFilesScript } from '../../../src/clients/linux/loaded-code.ts';
+import { printLoadedFiles } from './loaded-code.ts';
 import { printChangelog } from '../packages/changelog.ts';
 import { aptTrialScript } from '../../../src/stages/pve/clients/release-upgrade/apt-trial.ts';
 import { simulateAptTrial } from '../packages/release-upgrade.ts';
@@ -49,7 +50,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
-  if (flag === '-c' && script === replacedMappedFilesScript) return printReplacedLibraries(process);
+  if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);
   if (flag === '-c' && script === readHookFilesScript) return printHookFiles(process);
   if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);
@@ -74,15 +75,6 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (ha === 'ha') await simulateHaManagerCommand(inside('ha-manager', 'crm-command', 'node-maintenance', 'disable', awaited));
   if (noout === 'noout') simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', awaited));
   if (noout?.startsWith('osd.') === true) simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', ...noout.split(' ')));
-  return 0;
-}
-
-/** Every library that was upgraded since the last boot is still in use by some process. */
-function printReplacedLibraries(process: SimProcess): number {
-  const { apt, bootedAtMs, spec } = process.node;
-  for (const [name, atMs] of apt.installedAtMs)
-    if ((/^(lib|systemd$|dbus$)/.test(name) || spec.installedAfterBoot?.includes(name) === true) && atMs > bootedAtMs)
-      process.out(`/usr/lib/${name}.so.1`);
   return 0;
 }
 

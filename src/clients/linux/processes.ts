@@ -87,17 +87,3 @@ export const runningPackageScriptsQuery: Query<readonly RunningPackageScript[]> 
     return scripts.sort((one, other) => other.forMs - one.forMs);
   },
 );
-
-/** `cat` skips a process that exits before its memory map is read. The error message stays on stderr, where the parser checks it. */
-export const replacedMappedFilesScript = `cat /proc/[0-9]*/maps | sed -nE 's#^[^/]*(/(usr|lib|lib64|bin|sbin|opt)/.*) \\(deleted\\)$#\\1#p' | sort -u`;
-
-/** Lists the programs and libraries that were replaced on disk while a process still has them in memory. Source: `man proc_pid_maps`. */
-export const replacedMappedFilesQuery: Query<readonly string[]> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.dpkg, 'sh', '-c', replacedMappedFilesScript),
-  ({ exitCode, stdout, stderr }, source, fail) => {
-    // Any error other than a process having exited fails the query, because a process with an unreadable memory map may be using a replaced
-    // file.
-    if (exitCode !== 0 || nonEmptyLines(stderr).some((line) => !/No such (file or directory|process)$/.test(line))) throw fail();
-    return nonEmptyLines(stdout).map((line) => matchOutputOrThrow(line, /^(\/.*)$/, 'a file', source)[0]);
-  },
-);

@@ -5,28 +5,33 @@ import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries, tryQuery } from '../../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
 import { runningKernelQuery } from '../../clients/linux/kernel.ts';
-import { replacedMappedFilesQuery } from '../../clients/linux/processes.ts';
+import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
 import type { CodeInUseFacts } from '../../model/cves/fix-state.ts';
-import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
+import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
+import { listPackagesNewerThanInterpreter } from '../../model/cves/interpreters.ts';
 
 /** Returns `undefined` if the machine does not respond or its installed packages cannot be read. */
 export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFacts | undefined> {
   try {
-    const { installed, runningKernel, times, nowMs, uptimeS, replaced } = await runQueries(hostShell, {
+    const { installed, runningKernel, times, nowMs, uptimeS, loaded } = await runQueries(hostShell, {
       installed: installedSourceVersionsQuery,
       runningKernel: runningKernelQuery,
       times: packageInstallTimesQuery(['*']),
       nowMs: hostTimeQuery,
       uptimeS: uptimeQuery,
-      replaced: replacedMappedFilesQuery,
+      loaded: loadedFilesQuery,
     });
     if (!installed.known) return undefined;
+    const owners = loaded.known ? await findOwningPackages(hostShell, loaded.value.replaced) : loaded;
     return {
       installed: installed.value,
       runningKernel,
       changedSinceBoot: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
-      outdatedInMemory: replaced.known ? await findOwningPackages(hostShell, replaced.value) : replaced,
+      outdatedInMemory: mapQueryResult(combineQueryResults({ owners, times, loaded }), (facts) => [
+        ...facts.owners,
+        ...listPackagesNewerThanInterpreter(facts.times, facts.loaded.files),
+      ]),
     };
   } catch (error) {
     if (error instanceof ShellError) return undefined;

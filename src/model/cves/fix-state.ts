@@ -18,7 +18,7 @@ export interface CodeInUseFacts {
   readonly runningKernel: QueryResult<string>;
   /** The packages that were installed or upgraded since the machine booted. */
   readonly changedSinceBoot: QueryResult<readonly string[]>;
-  /** The packages with a replaced program or library that a process still has in memory. */
+  /** The packages whose old program, library or script a process may still have in memory. */
   readonly outdatedInMemory: QueryResult<readonly string[]>;
 }
 
@@ -59,8 +59,8 @@ function isKernelFixRunning({ version }: CveFix, { installed, runningKernel, cha
   return compareVersions(installed.get(name)?.version ?? '', version) >= 0;
 }
 
-/** Code that is loaded at boot or by an interpreter does not appear in a process's memory map, so only a restart proves it is in use. */
-const invisibleInMemoryPattern = /microcode|firmware|^(zfs|grub|shim|python|ruby|php|node-|perl)|-(dkms|perl|java)$/;
+/** Code that is loaded at boot does not appear in a process's memory map, so only a restart proves it is in use. */
+const invisibleInMemoryPattern = /microcode|firmware|^(zfs|grub|shim)|-dkms$/;
 
 export function isInstalledVersionInUse(name: string, { changedSinceBoot, outdatedInMemory }: PackagesInUseFacts): boolean {
   if (changedSinceBoot.known && !changedSinceBoot.value.includes(name)) return true;

@@ -22,17 +22,18 @@ export const sourceWords: string = `
 /i.exec /i.test /issue /journal.jsonl /key.pem /kills.json /log /lost-journal /lrm_status /lxc /maintenance-off /message /metrics
 /migrate /mnt/data/proxroll-update /mnt/pve /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent /nowayout
 /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /plan /proc /proc/1/stat /proc/cpuinfo /proc/drbd
-/proc/mdstat /proc/meminfo /proc/modules /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix /proc/self/fd/3 /proc/self/fd/4
-/proc/self/mounts /proc/spl/kstat/zfs/arcstats /proc/sys/kernel/bootloader_type /proc/sys/kernel/kexec_load_disabled
-/proc/sys/kernel/panic /proc/sys/kernel/random/boot_id /proc/uptime /prove /proxroll-maintenance.conf /proxy/network /qemu /reboot
-/recipe /reject /restart /resume-attempt /return /root /root/.ssh/id_ed25519 /root/.ssh/id_rsa /root/.ssh/known_hosts /run
-/run/openrc /run/openrc/started /run/openrc/starting /run/proxroll-apt /run/proxroll-hook /run/qemu-server /run/reboot-required
-/run/reboot-required.pkgs /run/systemd/shutdown/scheduled /run/systemd/system /s /sbin /sbin/init /security /ssh_known_hosts
-/status/datastore-usage /storage /sys/class/net /sys/class/watchdog/watchdog0 /sys/devices/virtual/nvme-fabrics/ctl
-/sys/firmware/efi/efivars /sys/kernel/kexec_loaded /sys/kernel/security/lockdown /sys/module /systemd/system /tasks /tmp
-/tmp/proxroll-apt-trial.xxxxxxxx /tokens /upgrade /upload /usr /usr/bin /usr/bin/midclt /usr/bin/node /usr/bin/pmgconfig
-/usr/bin/proxroll /usr/bin/pveversion /usr/bin/unattended-upgrade /usr/lib/systemd/system /usr/lib/sysusers.d/proxroll.conf
-/usr/local /usr/local/bin /usr/local/bin/proxroll /usr/local/lib/systemd/network /usr/local/sbin /usr/sbin /usr/sbin/omv-salt
+/proc/mdstat /proc/meminfo /proc/modules /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix /proc/self /proc/self/fd/3
+/proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats /proc/sys/kernel/bootloader_type
+/proc/sys/kernel/kexec_load_disabled /proc/sys/kernel/panic /proc/sys/kernel/random/boot_id /proc/uptime /prove
+/proxroll-maintenance.conf /proxy/network /qemu /reboot /recipe /reject /restart /resume-attempt /return /root
+/root/.ssh/id_ed25519 /root/.ssh/id_rsa /root/.ssh/known_hosts /run /run/openrc /run/openrc/started /run/openrc/starting
+/run/proxroll-apt /run/proxroll-hook /run/qemu-server /run/reboot-required /run/reboot-required.pkgs
+/run/systemd/shutdown/scheduled /run/systemd/system /s /sbin /sbin/init /security /ssh_known_hosts /status/datastore-usage
+/storage /sys/class/net /sys/class/watchdog/watchdog0 /sys/devices/virtual/nvme-fabrics/ctl /sys/firmware/efi/efivars
+/sys/kernel/kexec_loaded /sys/kernel/security/lockdown /sys/module /systemd/system /tasks /tmp /tmp/proxroll-apt-trial.xxxxxxxx
+/tokens /upgrade /upload /usr /usr/bin /usr/bin/midclt /usr/bin/node /usr/bin/pmgconfig /usr/bin/proxroll /usr/bin/pveversion
+/usr/bin/unattended-upgrade /usr/lib/systemd/system /usr/lib/sysusers.d/proxroll.conf /usr/local /usr/local/bin
+/usr/local/bin/proxroll /usr/local/lib/systemd/network /usr/local/sbin /usr/sbin /usr/sbin/omv-salt
 /usr/sbin/proxmox-backup-manager /usr/sbin/qemu-ga /usr/sbin/sendmail /usr/share/bash-completion/completions/proxroll
 /usr/share/distro-info /usr/share/doc/proxroll/examples/config.yaml /usr/share/doc/proxroll/examples/household.yaml
 /usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js /usr/share/keyrings/proxmox-archive-keyring.gpg /usr/share/kvm
@@ -110,8 +111,8 @@ downgrade downgraded download download-only downloaded downloading downloads dow
 dpkg-query drain drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup drive driver drivers
 drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry dry-run dsa due duke dumb dump duplicate
 durations during dynamic e eacces each earlier early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384
-ecdsa-sha2-nistp521 echo ed25519 edit edited efbig effect efi eisdir either eject ejects elapse elapsed elif else elsewhere emerg
-emergency emptied empty en-gb enable enabled enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge
+ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi eisdir either eject ejects elapse elapsed elif else elsewhere
+emerg emergency emptied empty en-gb enable enabled enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge
 enoent enotdir enough enrolled enter entering enterprise entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq
 equals err err-data err-truncated error error-on errors esac essential established estimate estimated esxi etc ether etimes
 evacuate evacuated evacuating eval even event events ever every everything evidence exactly example exceed exceeded exceeds except
@@ -150,17 +151,17 @@ informational ingrub ingrub.known ingrub.value init initramfs initrd input input
 inst install installation installed installed.find installed.includes installed.known installed.value installed_version
 installedpackagesquery installing installs installtime instead int intel intel-microcode intel-tdx intended interface interfaces
 interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json
-investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_running iscertain iscsi
-iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue issued issuer issues it item items iterations its itself j
-job job-failed job_name jobs join joined journal journal_stream journalctl journaldamagederror journaled journals json judged
-judging just k kb keep keep-all keep-back keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log
-kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
+investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_nested is_running iscertain
+iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue issued issuer issues it item items iterations its
+itself j job job-failed job_name jobs join joined journal journal_stream journalctl journaldamagederror journaled journals json
+judged judging just jvm k k2 kb keep keep-all keep-back keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors
+kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
 kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length
 kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know
 known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger
 largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le
 lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length
-less let lets level lib lib64 libc6 libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
+less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
 limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
 limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice link linked links linstor linux
 linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units
@@ -174,7 +175,7 @@ lvmthin lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lx
 mac machine machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid
 maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make
 makecache makes makestep making man manage managed management manager manager_status managers manages manual manually manualnode
-many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings mark mark-auto mark-decided marked marks
+many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mark mark-auto mark-decided marked marks
 masked master match matchall matched matches matching matters max max-protected-backups max-time max_mds max_workers maxdepth
 maximum maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 mdd mds mds_cache_oversized mds_client_recall
 mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable member members membership memory
@@ -215,11 +216,11 @@ partitions.length partly pass pass-stdin passed passed-through passes passin pas
 patchable patched patches patching path path.replaceall paths pause pause-and-cancel pause-between paused pauseerror pauserd
 pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending period periodic perl
 permanently permission permissions persists personalities pg_availability pg_degraded pg_not_deep_scrubbed pg_not_scrubbed
-pg_slow_snap_trimming pglog_hardlimit pgp phase phased phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping
-pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pipe pk pkey pkeyopt
-pkgcache place placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner
-plans platform please plugged plus pm podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
-pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
+pg_slow_snap_trimming pglog_hardlimit pgp phase phased php phrase physical pib pick picks pid pile pin pin-kernel pin-priority
+ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pipe pk pkey
+pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork
+planner plans platform please plugged plus pm podman podman-restart.service point policies policy pool pool_app_not_enabled
+pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
 pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive possible possibly possibly-worse post
 post-invoke post-invoke-success postinst postponed power power-cycle ppid pre-invoke precheck precondition predict prefer
 preferences prefers prefetch-drain prefix preparation prepare prepared preparing present present.length present.some presents
@@ -237,100 +238,100 @@ proxy-auto-detect proxy_hosts proxyautodetect prune-backups pruning ps pub publi
 purging push put put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm
 pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0
 pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm
-pvesr pvestatd pvetest pveversion pwd q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga qi qm
-qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qu queried query-status querying querystring
-question queued quick quick-boots quiet quincy quorate quorum quorum_votes quot quotes r radosgw rahz raid raid-complete raise ran
-rand raspbian raw rbd rc-service rc.starting re-enable re-enabled reach reachable reached reaches reactivated read read-only
-read-rejections readable readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really reason
-reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only reboot-request reboot-required reboot.announced
-reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilt
-receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently recipe recipes recommended
-record recorded recording records recover recovered recovering recovery recovery_deletes recreate recur red reduce redundancy reef
-references refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses
-regid registered regression regular rehearse reinstall reinstalled reject rejected rejected-version rejecting rejection
-rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-boot release-ceph
-release-interfaces release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service
-release-version release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining
-remains remember remember-guest remote remove remove-job remove_job removed removes removing remv rename renamed renamed-interface
-renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repeat
-repeat-maintenance-request repeated repeats replace replaced replaced-programs replaces replacing replica replica-migration
-replicas replicate replication replication.cfg repo_uri repoid repoquery report report-failure reported reportformat reporting
-reports repositories repository req reqopt request request-again request-ha-move request-ha-state request.env request_start
-request_start_balance request_stop requested requesting requests require require-osd-release require_osd_release required
-requirements requires resembles resend reserve reset reset-failed resets resilver resilvered resilvering resolution resolve
-resolved resolvenextbootkernel resolves resource resource-affinity resources resources.cfg respected respond responding responds
-response rest restart restart-ceph restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh
-restart_for_fixes restartcount restarted restarting restarts restartsec restore restored restores restoring restrict restricted
-result result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused
-retry_minutes retrying return return.deadline return.failed return_guests returned returning returns reuid reused reverse review
-revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rm rmdir rng0 rocky role roles roll roll-back
-rollback rollback.failed rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated
-rotates rotating_light route routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rule ruled rules
-rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel
-running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec
-runuser rz s safe safely safety said sake samba same same-run sandboxed sat saturday save save-log save_env saved saved_entry
-savedentry saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules
-schemas scope scrape scrape_configs scraped scrapes script scripts scrub sdn search searched second seconds secret secrets section
-secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux
-send sendmessage sends sent separate separately series serve served server serverauth servers serves service service-type
-service.d service.killed services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid
-setting settings settled setup several severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped
-short shortens shortly should show show-error show-keys showformat showhold shown shows shrink shut shut-down shut-guests shutdown
-shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing
-signs sigterm silence silenced silences silent similar simulate simulated since single site site-wide sites six size sizes skip
-skipped skippedmachines slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl
-smbd.service smbstatus smtp smtps snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked
-socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort
-sortbitwise source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares
-sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache
-srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror
-sshd sshfs ssl-reqd sta stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove
-start-guests start-here start-job start-operation start-osds start-update started starting starts starttls startup stat state
-states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout step
-step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop stop-daemons
-stop-guests stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy
-storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange strict string structure
-stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn subsystem subvol succeed
-succeeded success successful successfully such sudo sudoers suitable suite suites suits summary sun sunday superseded supervise
-support support_end supported supports sure survive survives suse suspect suspected suspend suspended svc swarm.nodes switch
-switch-off switched sync sync-direction synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system
-systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-inhibit systemd-networkd systemd-run
-systemd-sysusers systemd.set_credential systemd_invocation_id systems t table tables tag tags tail take taken takes takesback
-taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell template temporarily temporary ten term
-test test-builtin tested testing tests text text.matchall text.split textquery than that thaw thawed the their theirs them
-themselves then there these they thin thinpool third third-party this those three through throw throws thu thursday tib tidy tied
-time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers timerscalendar
-timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to today together token told told-ahead tolerate
-tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking
-tracks traffic transfers transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggers
-trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn
-turns twelve twice two two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev
-udevadm udp uefi ui uid ulimit umask un unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service
-unattended_upgrades unauthorised unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked
-unchecked_storage unclassified unclear unconfirmed undecided undef undeletable under under-way understood undo undoes undoing
-undone undrain undrain.not-ready unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold
-unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless
-unlisted unload unlock unlock-and-remove unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched
-unpin unpin-kernel unpinned-interfaces unprivileged unprotected unreachable unread unread-changelog unreadable
-unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset unset-group unsetting unstable unsuitable
-unsupported untested until until-acting until-resumed untold untried unusable unused unverified up up-again up-to-date update
-update-app update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand
-updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upid uplink
-upload uptime uptimes uptodate urgent uris url us usable usage usb usb.cfg use use-pty used user users userspacetimestampmonotonic
-uses using usr usual usually usw utc utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value variable
-variables vcpus ve vendor verbose verification verified verify verifying version version_codename version_id versions veth vga
-vgname vgpu view virtiofs visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc
-vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate
-vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want
-wants warn warned warning warnings warns was watch watchdog watching way wc wd web web-interface web.listen-address webhook
-webserviceerror wed wednesday week weeks went went-down were what when when-needed when-rebooting whenever where whereas whether
-which whichever while white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows
-windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with_components withdraw
-withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words words.push work
-work-left work-remaining worked working works worse would writable write write-code-cache write-rejections writes writing written
-wrong wrote x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xo
-y yaml year yellow yes yet you your yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux
-zgenhostid zlib zod zone zones.cfg zpool zstd zypper
+pvesr pvestatd pvetest pveversion pwd pypy python q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga
+qi qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qu queried query-status querying
+querystring question queued quick quick-boots quiet quincy quorate quorum quorum_votes quot quotes r radosgw rahz raid
+raid-complete raise ran rand raspbian raw rbd rc-service rc.starting re-enable re-enabled reach reachable reached reaches
+reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
+reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only reboot-request
+reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting
+rebootonly reboots rebuild rebuilt receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash
+recently recipe recipes recommended record recorded recording records recover recovered recovering recovery recovery_deletes
+recreate recur red reduce redundancy reef references refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing
+refuse refused refusedcommanderror refuses regid registered regression regular rehearse reinstall reinstalled reject rejected
+rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined
+release release-boot release-ceph release-interfaces release-packages release-sources release-space release-sysctl
+release-unfinished release-upgrade.service release-version release.gpg released releases reliably reload reloaded reloading
+relocate rely remain remain-after-exit remaining remains remember remember-guest remote remove remove-job remove_job removed
+removes removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg
+repairable repaired repairing repeat repeat-maintenance-request repeated repeats replace replaced replaced-programs replaces
+replacing replica replica-migration replicas replicate replication replication.cfg repo_uri repoid repoquery report report-failure
+reported reportformat reporting reports repositories repository req reqopt request request-again request-ha-move request-ha-state
+request.env request_start request_start_balance request_stop requested requesting requests require require-osd-release
+require_osd_release required requirements requires resembles resend reserve reset reset-failed resets resilver resilvered
+resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources resources.cfg
+respected respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration restart-needed
+restart-osds restart-over-ssh restart_for_fixes restartcount restarted restarting restarts restartsec restore restored restores
+restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retry
+retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returning returns
+reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rm rmdir rng0 rocky role
+roles roll roll-back rollback rollback.failed rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir
+rootfs rotate rotated rotates rotating_light route routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh
+ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed
+running running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs
+runstartrefusederror runtimemaxsec runuser rz s safe safely safety said sake samba same same-run sandboxed sat saturday save
+save-log save_env saved saved_entry savedentry saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled
+scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub sdn search searched
+second seconds secret secrets section secure security security-fix security-fixes security-updates sed see seems seen sees select
+selected selects self-signed selinux send sendmessage sends sent separate separately series serve served server serverauth servers
+serves service service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set_serial
+setenv setpriv sets setsid setting settings settled setup several severity sh sha-1 sha-224 sha256 sha256sum share shared shell
+shellerror shift shipped short shortens shortly should show show-error show-keys showformat showhold shown shows shrink shut
+shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature
+signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate simulated since single site
+site-wide sites six size sizes skip skipped skippedmachines slaves sleep sloppy slow slowest small smaller_pgp_num smallest
+smallstep smart-passed smartctl smbd.service smbstatus smtp smtps snapshot snapshot-delete snapshot-of-locked-guest snapshot.json
+snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone
+something soon sooner sort sortbitwise source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space
+spaces spare spares sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest
+squid src srcpkgcache srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port
+ssh_user sshconnecterror sshd sshfs ssl-reqd sta stable stage stages stale stall stalled standalone standby standby-replay start
+start+1 start-and-remove start-guests start-here start-job start-operation start-osds start-update started starting starts
+starttls startup stat state states static static_configs stats status status-abbrev status-fd status-status stay stayed stays
+stdbuf stderr stdin stdout step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still
+still-up stop stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops
+storage storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded
+strange strict string structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr
+subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite suites suits summary
+sun sunday superseded supervise support support_end supported supports sure survive survives suse suspect suspected suspend
+suspended svc swarm.nodes switch switch-off switched sync sync-direction synced synchronisation synchronised syncing syntax
+sys.audit sysctl.extra sysread system systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools
+systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd.set_credential systemd_invocation_id systems t table tables
+tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell
+template temporarily temporary ten term test test-builtin tested testing tests text text.matchall text.split textquery than that
+thaw thawed the their theirs them themselves then there these they thin thinpool third third-party this those three through throw
+throws thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer
+timer-property timers timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to today
+together token told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool
+tools total touch towards tr tracking tracks traffic transfers transport trap treated tree trial trial.failed trial.list
+trial.sources tried tries trigger triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try
+try-kernel trying tue tuesday tunnel turn turns twelve twice two two-factor two-node two_node tx1 type types typical typo tz tzif
+u u+x uap ubuntu ucf-dist ucsta udev udevadm udp uefi ui uid ulimit umask un unable uname unattended unattended-upgrade
+unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised unavailable unavailable-resources
+unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear unconfirmed undecided undef undeletable
+under under-way understood undo undoes undoing undone undrain undrain.not-ready unexpected unexpectedly unfinished
+unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate
+units unix unknown unknown-package unknownvalue unless unlisted unload unlock unlock-and-remove unmask unmasked unmounted unnamed
+unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unprivileged unprotected unreachable
+unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset unset-group
+unsetting unstable unsuitable unsupported untested until until-acting until-resumed untold untried unusable unused unverified up
+up-again up-to-date update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json
+updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded
+upgrades upgrading upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb.cfg use use-pty used user
+users userspacetimestampmonotonic uses using usr usual usually usw utc utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size
+valid validated value variable variables vcpus ve vendor verbose verification verified verify verifying version version_codename
+version_id versions veth vga vgname vgpu view virtiofs visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor
+vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos
+vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall
+waiting waits wake-at wake-server want wanted wants warn warned warning warnings warns was watch watchdog watching way wc wd web
+web-interface web.listen-address webhook webserviceerror wed wednesday week weeks went went-down were what when when-needed
+when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why why-not wildcards will
+winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list
+with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect
+word words words.push work work-left work-remaining worked working works worse would writable write write-code-cache
+write-rejections writes writing written wrong wrote x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
+x-updated-csrf-token x0a x20 x509 x509v3 xdev xo y yaml year yellow yes yet you your yourself z zfs zfs-initramfs
+zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zypper
 `;
 
 export const sourceFieldNames: string = `

@@ -2,10 +2,11 @@
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
-import { replacedMappedFilesQuery } from '../../clients/linux/processes.ts';
+import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
 import type { PackagesInUseFacts } from '../../model/cves/fix-state.ts';
 import { combineQueryResults, knownValue, mapQueryResult } from '../../model/query-result.ts';
 import { rpmInstalledQuery } from './clients/package-managers.ts';
+import { listPackagesNewerThanInterpreter } from '../../model/cves/interpreters.ts';
 
 /**
  * rpm cannot name the owner of a file that is gone. If a process uses any replaced file, every package that was installed since the boot
@@ -14,19 +15,22 @@ import { rpmInstalledQuery } from './clients/package-managers.ts';
  * @throws ShellError if the machine does not respond.
  */
 export async function readRpmPackagesInUse(hostShell: HostShell): Promise<PackagesInUseFacts | undefined> {
-  const { replaced, ...results } = await runQueries(hostShell, {
+  const { loaded, ...results } = await runQueries(hostShell, {
     installed: rpmInstalledQuery,
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
-    replaced: replacedMappedFilesQuery,
+    loaded: loadedFilesQuery,
   });
   const all = combineQueryResults(results);
   if (!all.known) return undefined;
   const { installed, nowMs, uptimeS } = all.value;
   const changed = installed.filter(({ installedAtS }) => installedAtS > nowMs / 1000 - uptimeS).map(({ name }) => name);
+  const times = Object.fromEntries(installed.map(({ name, installedAtS }) => [name, installedAtS]));
   return {
     installed: new Map(installed.map(({ name, version }) => [name, { version, sourceVersion: version }])),
     changedSinceBoot: knownValue(changed),
-    outdatedInMemory: mapQueryResult(replaced, (paths) => (paths.length === 0 ? [] : changed)),
+    outdatedInMemory: mapQueryResult(loaded, ({ replaced, files }) =>
+      replaced.length === 0 ? listPackagesNewerThanInterpreter(times, files) : changed,
+    ),
   };
 }

@@ -3,7 +3,7 @@ import { listPackagesChangedSinceBoot, type PackageInstallTimes } from '../../..
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { NodeUptime } from '../../../clients/linux/host.ts';
-import { replacedMappedFilesQuery } from '../../../clients/linux/processes.ts';
+import { loadedFilesQuery } from '../../../clients/linux/loaded-code.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
@@ -32,8 +32,8 @@ export async function readPackagesNeedingRestart(
   // A clock that was set back makes an install look younger than the boot. That only matters if no kernel calls for a reboot anyway.
   const hasNewKernel = kernel.known && kernel.value.expected !== kernel.value.running;
   if (!changed.known || hasNewKernel || !changed.value.some(isCoreLibraryPackage)) return changed;
-  const replaced = await tryQuery(target, replacedMappedFilesQuery);
-  return replaced.known && replaced.value.length === 0
+  const loaded = await tryQuery(target, loadedFilesQuery);
+  return loaded.known && loaded.value.replaced.length === 0
     ? mapQueryResult(changed, (names) => names.filter((name) => !isCoreLibraryPackage(name)))
     : changed;
 }

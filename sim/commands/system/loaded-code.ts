@@ -1,0 +1,20 @@
+/** Simulates the scripts that read which code the processes have loaded. */
+import type { SimProcess } from '../../hosts/process.ts';
+
+const interpretersByService: Readonly<Record<string, string>> = {
+  'fail2ban.service': '/usr/bin/python3.13',
+  'apache2.service': '/usr/lib/apache2/modules/libphp8.4.so',
+};
+
+/** Every library that was upgraded since the last boot is still in use by some process, and every interpreter has run since that boot. */
+export function printLoadedFiles(process: SimProcess): number {
+  const { apt, bootedAtMs, spec, services, clockOffsetMs } = process.node;
+  const nowMs = Math.floor(process.world.timers.now());
+  process.out(`${nowMs + clockOffsetMs} ${Math.floor((nowMs - bootedAtMs) / 10)}`);
+  for (const [name, atMs] of apt.installedAtMs)
+    if ((/^(lib|systemd$|dbus$)/.test(name) || spec.installedAfterBoot?.includes(name) === true) && atMs > bootedAtMs)
+      process.out(`0 /usr/lib/${name}.so.1 (deleted)`);
+  if (apt.installed.has('pve-manager')) process.out('0 /usr/bin/perl');
+  for (const [service, path] of Object.entries(interpretersByService)) if (services.includes(service)) process.out(`0 ${path}`);
+  return 0;
+}
