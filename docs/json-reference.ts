@@ -55,7 +55,7 @@ With \`--json\`, a command prints one JSON document on stdout. Progress and mess
 | \`stopped\`, \`not-started\` | the run ended while it was being patched, or before that |
 | \`waiting\`, \`working\`, \`paused\`, \`drained\`, \`interrupted\` | the run has not ended |
 
-The \`kind\` of an open problem is \`damage\`, \`worse\`, \`failure\`, \`unpatched\`, \`possibly-worse\`, \`repository\` or \`copy\`. After a failed upgrade, a report counts the packages whose new files are in place, and after a guest's rollback it counts none.
+The \`kind\` of an open problem is \`damage\`, \`worse\`, \`failure\`, \`doubt\`, \`unpatched\`, \`possibly-worse\`, \`repository\` or \`copy\`. After a failed upgrade, a report counts the packages whose new files are in place, and after a guest's rollback it counts none.
 
 ## Schemas
 

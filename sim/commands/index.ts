@@ -82,6 +82,7 @@ import { simulateZpool } from './storage/zpool.ts';
 import { simulateNameLookup } from './system/name-lookup.ts';
 import { simulatePvesm } from './storage/pvesm.ts';
 import { simulateNamei } from './system/hook.ts';
+import { simulateRcStatus } from './system/unit-facts.ts';
 
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
@@ -147,6 +148,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   pvesr: simulatePvesr,
   pveversion: simulatePveversion,
   qm: simulateQm,
+  'rc-status': simulateRcStatus,
   rm: simulateRm,
   rmdir: simulateRmdir,
   rpm: simulateRpm,

@@ -1,5 +1,5 @@
 /** Machines outside the cluster, which are reached over the network, and the boot sequence of any host without Proxmox VE. */
-import { isSwarmTask, getContainerServiceName } from '../../src/clients/linux/autostart.ts';
+import { isSwarmTask, getContainerServiceName } from '../../src/clients/linux/containers.ts';
 import { createPlainHost, markInstalledAfterBoot, type SimNode } from './node.ts';
 import { startClientWork, interruptClientWork } from '../services/client-work.ts';
 import type { MachineSpec } from '../world/spec.ts';
@@ -74,10 +74,14 @@ export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: s
   machine.serving.daemon = undefined;
   machine.runningKernel = machine.nextKernel;
   machine.containers = machine.containers
-    ?.filter((name) => !machine.startedByHand.includes(name))
+    ?.concat(
+      machine.createdContainers.filter((name) => machine.starts.awaitingRestart.has(name) && machine.containers?.includes(name) === false),
+    )
+    .filter((name) => !machine.startedByHand.includes(name))
     .map((name) => (isSwarmTask(name) ? `${getContainerServiceName(name)}.1.${generateSwarmTaskId(world)}` : name));
   machine.services = machine.enabledServices.filter((name) => !machine.failedUnits.includes(name));
   if (machine.apt.installedAtMs.size > 0) failServices(machine, lost);
+  for (const name of [...machine.services, ...(machine.containers ?? [])]) machine.starts.recordStart(name, world.timers.now());
   delaySlowServices(world, machine);
 }
 
@@ -89,6 +93,7 @@ function delaySlowServices({ timers }: SimEnvironment, machine: SimNode): void {
     timers.after(serviceStartMs.get(name) ?? 0, () => {
       if (machine.bootedAtMs !== bootedAtMs) return;
       machine.startingServices = machine.startingServices.filter((other) => other !== name);
+      machine.starts.recordStart(name, timers.now());
       if (!machine.failedUnits.includes(name)) machine.services = [...new Set([...machine.services, name])];
     });
 }

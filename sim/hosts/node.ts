@@ -17,6 +17,7 @@ import type {
   UpdateCommandSpec,
 } from '../world/spec.ts';
 import type { SimTlsServer } from '../services/tls/certificates.ts';
+import { SimStartHistory } from './start-history.ts';
 
 /** A host that is `stopping` has been told to shut down, but still accepts SSH while its guests stop. */
 export type PowerState = 'up' | 'stopping' | 'off';
@@ -36,8 +37,13 @@ export class SimNode {
   containers: readonly string[] | undefined;
   /** The containers that crash at once, so that Docker keeps restarting them. */
   crashingContainers: readonly string[] = [];
-  /** The containers that Docker does not restart after a reboot. */
+  /** The containers and services that do not start at boot. */
   startedByHand: readonly string[] = [];
+  /** The containers that exist, whether or not they run. */
+  createdContainers: readonly string[] = [];
+  readonly starts = new SimStartHistory();
+  /** The timer or socket unit that starts a service, by the name of that service. */
+  readonly serviceTriggers = new Map<string, string>();
   /** The state of the backup server or file server on this host. */
   readonly serving = new SimServerState();
   /** The TLS server on this host. `authority` is its certificate authority. */
@@ -285,6 +291,7 @@ export function createPlainHost(
   machine.isPlain = true;
   machine.system = system;
   machine.containers = containers;
+  machine.createdContainers = containers ?? [];
   machine.startedByHand = startedByHand;
   machine.updateCommand = updateCommand;
   const serving = { product, settings, changedByUpgrade: changesSettings, renamesLinks, alsoAt, oldSamba };
@@ -294,7 +301,7 @@ export function createPlainHost(
   for (const broken of failing) machine.apt.failing.add(broken);
   for (const name of hanging) machine.apt.hanging.add(name);
   machine.services = [...machine.services, ...services];
-  machine.enabledServices = machine.services;
+  machine.enabledServices = machine.services.filter((service) => !startedByHand.includes(service));
   for (const installed of machine.apt.installed.keys())
     if (proxmoxPackages.test(installed) && product !== 'pbs') machine.apt.installed.delete(installed);
   if (spec.kernel !== undefined) for (const kernel of machine.kernels) machine.apt.installed.set(`linux-image-${kernel}`, kernel);

@@ -4,7 +4,7 @@ import type { SimNode } from './node.ts';
 /** Returns a function that restores the captured state. */
 export function captureSystemState(inside: SimNode): () => void {
   const { apt } = inside;
-  const { services, containers, crashingContainers, runningKernel } = inside;
+  const { services, enabledServices, createdContainers, containers, crashingContainers, runningKernel } = inside;
   const lists = { failedUnits: [...inside.failedUnits], rebootRequired: [...inside.rebootRequired], kernels: [...inside.kernels] };
   const { pending, unseen, interrupted, copiedAudit } = apt;
   const maps = [apt.installed, apt.states, apt.installedAtMs, apt.keptConffiles, inside.files].map((map: Map<string, unknown>) => ({
@@ -12,7 +12,7 @@ export function captureSystemState(inside: SimNode): () => void {
     entries: [...map],
   }));
   return () => {
-    Object.assign(inside, { services, containers, crashingContainers, runningKernel, ...lists });
+    Object.assign(inside, { services, enabledServices, createdContainers, containers, crashingContainers, runningKernel, ...lists });
     Object.assign(apt, { pending, unseen, interrupted, copiedAudit });
     for (const { map, entries } of maps) {
       map.clear();

@@ -37,6 +37,7 @@ import { addStoredStateToWorld } from './cluster-copy/state-files.ts';
 import { addHookProgramsToWorld, listUnsimulatedHooks } from './cluster-copy/hooks.ts';
 import { applyRunSchedule, findSchedule } from '../../src/config/schedules.ts';
 import { rejectWithheldVersions } from './cluster-copy/withheld-versions.ts';
+import { addEndedWorkloadsToWorld } from './cluster-copy/ended-workloads.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
@@ -76,7 +77,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     real.record,
     config,
   );
-  const parts = [addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
+  const parts = [addEndedWorkloadsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
   const scenario: Scenario = {
     file: 'cluster copy',
     intent: 'The simulated copy must behave like the real cluster',

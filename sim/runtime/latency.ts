@@ -1,6 +1,7 @@
 /** The fixed cost of each command, mostly the start of its interpreter. The values were measured on Proxmox VE 9.2. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { World } from '../world/world.ts';
+import { restartingUnitsScript } from '../../src/stages/pve/clients/restarting-units.ts';
 
 /** Returns the nominal duration of a command, excluding anything that it waits for. */
 export function getCommandLatencyMs(world: World, argv: Argv): number {
@@ -22,6 +23,8 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
     case 'perl':
       return world.guests.find(Number(argv[5]))?.up === true ? latencies.localMs : latencies.qmMs;
     case 'sh':
+      // Reading the restart counts takes about a tenth of a second, which is ignored like those below.
+      if (argv[2] === restartingUnitsScript) return 0;
       return argv[3] === 'apt-pins' && argv.includes('-s') ? latencies.aptSimulateMs : latencies.localMs;
     case 'pvecm':
       return 300;

@@ -1,5 +1,7 @@
 /** Holds in-memory state for a run. It is not journaled, so a process that resumes the run starts without it. */
 import type { ProgressByStep } from '../model/run/progress.ts';
+import type { RestartQueue } from './machines/restart-queue.ts';
+import type { WorkloadReading } from '../model/health/workload.ts';
 
 /**
  * The engine does not know the stages, so each stage adds its own fields to this interface with `declare module`. A field is created on
@@ -8,4 +10,7 @@ import type { ProgressByStep } from '../model/run/progress.ts';
 export interface PerRunState {
   /** The contents of the progress file, which all machines that are patched concurrently share. */
   stepProgress?: Promise<{ now: ProgressByStep }>;
+  /** What the recovery gate last saw in each machine, by its title. */
+  lastWorkloadReadings?: Map<string, WorkloadReading>;
+  restartQueue?: RestartQueue;
 }

@@ -1,11 +1,15 @@
 /** Compares a machine with its baseline. What was already broken when the baseline was taken is never reported. */
 import { decideGuestSelection, type PatchCandidate } from '../config/guest-patching.ts';
-import { isGuestConfiguredForPatching, findMachineConfigByVmid } from '../config/machine-settings.ts';
+import { isGuestConfiguredForPatching, findMachineConfigByVmid, getMachineSshTarget } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import type { MachineBaseline, NodeResourceUse, ServedResources, StorageState, SystemBaseline } from '../model/run/health.ts';
 import { formatShortList } from '../model/text/format.ts';
+import { formatGuestTitle, type GuestFacts } from '../model/guests/guest.ts';
+import { parseWorkload, type WorkloadReading } from '../model/health/workload.ts';
+import { steadyAfterMs } from './machine-health/steadiness.ts';
+import { judgeWorkloads, listCrashingSince, listFailures } from './machine-health/workloads.ts';
 
 /** Returns whether proxroll may run commands inside this guest, which only the administrator's choice to have it patched allows. */
 export function isGuestEnrolled(guest: PatchCandidate, config: Pick<Config, 'guests' | 'machines'>): boolean {
@@ -13,23 +17,36 @@ export function isGuestEnrolled(guest: PatchCandidate, config: Pick<Config, 'gue
   return isAllowed && isGuestConfiguredForPatching(config, guest);
 }
 
+export function canEnterGuest(guest: GuestFacts, config: Pick<Config, 'guests' | 'machines'>): boolean {
+  const { agent, isWindows = false } = guest.config.known ? guest.config.value : {};
+  const { ssh } = getMachineSshTarget(config, { node: formatGuestTitle(guest), guest });
+  return isGuestEnrolled(guest, config) && !isWindows && (guest.kind === 'lxc' || agent !== undefined || ssh !== undefined);
+}
+
 export interface SystemObservation {
   readonly booted: QueryResult<boolean>;
-  /** The services that start at boot and have failed. */
-  readonly failedServices: QueryResult<readonly string[]>;
+  readonly workloads: WorkloadReading;
   readonly mounts: QueryResult<readonly string[]>;
 }
 
-export function listSystemRegressions({ booted, failedUnits, mounts = [] }: SystemBaseline, now: SystemObservation): readonly string[] {
+export function listSystemRegressions(
+  { booted, failedUnits, workloads = [], mounts = [] }: SystemBaseline,
+  now: SystemObservation,
+): readonly string[] {
   const judge = <T>(what: string, result: QueryResult<T>, list: (value: T) => readonly string[]): readonly string[] =>
     result.known ? list(result.value) : [`its ${what} can no longer be read (${result.why})`];
-  const listFailed = (names: readonly string[]) => names.filter((name) => !failedUnits?.includes(name)).map((name) => `${name} has failed`);
+  const listFailed = (): readonly string[] => {
+    // `failedUnits` says which system units had failed before, because it covers every baseline of the run.
+    const before = workloads.map(parseWorkload).filter(({ name, state }) => state !== 'failed' || !name.endsWith('.service'));
+    const judged = judgeWorkloads(before, now.workloads, () => false).filter(({ subject }) => !failedUnits?.includes(subject.name));
+    return [...listFailures(judged), ...listCrashingSince(judged, steadyAfterMs)];
+  };
   const listUnmounted = (paths: readonly string[]) =>
     mounts.filter((path) => !paths.includes(path)).map((path) => `${path} is no longer mounted`);
   return [
     // A service cannot be trusted to have started before the boot is over.
     ...(booted === true ? judge('state', now.booted, (isBooted) => (isBooted ? [] : ['it has not finished booting'])) : []),
-    ...(failedUnits === undefined ? [] : judge('failed units', now.failedServices, listFailed)),
+    ...(failedUnits === undefined ? [] : judge('failed units', now.workloads.service, listFailed)),
     ...(mounts.length === 0 ? [] : judge('mounts', now.mounts, listUnmounted)),
   ];
 }

@@ -14,11 +14,12 @@ import { comparePools, compareRedundancy } from './node-health/disk-areas.ts';
 import { compareBoots, compareKernelLog, compareRunningKernel } from './node-health/kernel-areas.ts';
 import { compareClock, compareCorosyncLinks, compareInterfaces } from './node-health/network-areas.ts';
 import { isVerified, type Difference, type NodeHealthQuestion } from './node-health/question.ts';
-import { compareFailedUnits, compareServices } from './node-health/service-areas.ts';
+import { compareFailedUnits, compareRestarts, compareServices } from './node-health/service-areas.ts';
 
 const hostComparisons = [
   compareServices,
   compareFailedUnits,
+  compareRestarts,
   comparePools,
   compareInterfaces,
   compareClock,

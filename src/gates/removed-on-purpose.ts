@@ -1,4 +1,5 @@
 /** Decides which parts of a damaged machine's baseline its administrator has since given up. */
+import { parseWorkload } from '../model/health/workload.ts';
 
 type Lists = Readonly<Record<string, readonly string[]>>;
 
@@ -16,12 +17,21 @@ export function listUnconfiguredItems(baseline: Lists, configured: Lists): reado
   );
 }
 
-/** A baseline does not say which service opened a port, so the ports and the DNS probes go with any service. Configured checks stay. */
+/** The ports go with their service, or with any service if the baseline does not say whose they are. So do the DNS probes. Checks stay. */
 export function omitRemovedItems(baseline: Lists, removed: readonly string[]): Lists {
+  const gone = (baseline['workloads'] ?? []).filter((text) => {
+    const { kind, name } = parseWorkload(text);
+    return removed.includes(`${kind}s ${name}`);
+  });
+  const keys = [
+    ...removed,
+    ...gone.flatMap((text) => [`workloads ${text}`, ...(parseWorkload(text).ports ?? []).map((port) => `lasting ports ${port}`)]),
+  ];
   const kept = Object.fromEntries(
-    Object.entries(baseline).map(([what, names]) => [what, names.filter((name) => !removed.includes(`${what} ${name}`))]),
+    Object.entries(baseline).map(([what, names]) => [what, names.filter((name) => !keys.includes(`${what} ${name}`))]),
   );
   if (removed.every((key) => key.startsWith('mounts '))) return kept;
-  const { ports: _ports, answers = [], ...others } = kept;
-  return { ...others, answers: answers.filter((name) => name.includes('://')) };
+  const { ports, unattributedPorts: _unattributed, answers = [], ...others } = kept;
+  const knowsOwners = baseline['workloads'] !== undefined && ports !== undefined;
+  return { ...others, ...(knowsOwners ? { ports } : {}), answers: answers.filter((name) => name.includes('://')) };
 }

@@ -20,6 +20,7 @@ import { isLimitedByApproval, listUpdatesLeftByApproval } from '../model/plan/le
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
+import { endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -172,6 +173,9 @@ function listInterruptionFacts(plan: Plan, earlierRuns: readonly RunState[], for
   return [
     ['reboots', [...describe('certain', ''), ...describe('possible', ' may restart')].join('; ') || 'none expected'],
     ['guests down', formatExpectedDowntime(plan, earlierRuns, formatNames)],
+    ...(plan.endedByRestart === undefined
+      ? []
+      : [[endedWorkloadsLabel, formatNames(plan.endedByRestart.map(formatEndedWorkloads))] as const]),
   ];
 }
 

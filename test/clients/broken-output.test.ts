@@ -53,6 +53,7 @@ const mayBeSilent = new Set([
     'zypperUpdateCountQuery',
     'applianceDetectionFilesQuery',
     'openrcStartedServicesQuery',
+    'openrcCrashedServicesQuery',
     'aptSettingsQuery',
     'journalWarningsQuery',
     'startJobsQuery',

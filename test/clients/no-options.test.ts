@@ -11,7 +11,8 @@ import * as ceph from '../../src/stages/pve/clients/ceph/osd-map.ts';
 import { availablePackagesQuery } from '../../src/clients/apt/source-packages.ts';
 import { readAptProxies } from '../../src/clients/apt/proxies.ts';
 import { changelogQuery } from '../../src/clients/apt/changelog.ts';
-import { autostartContainersQuery } from '../../src/clients/linux/autostart.ts';
+import { containerFactsQuery } from '../../src/clients/linux/containers.ts';
+import { unitFactsQuery } from '../../src/clients/linux/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
 import { apkPartialUpgradeSimulationQuery, apkUpgradeArgv, dnfUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
@@ -132,7 +133,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   // These only add arguments that their callers have checked.
   cephJsonCommand: [],
   cephChangeCommand: [],
-  autostartContainersQuery: [(word) => autostartContainersQuery('docker', [word])],
+  unitFactsQuery: [(word) => unitFactsQuery([word])],
+  containerFactsQuery: [(word) => containerFactsQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery({ change: { name: word, to: '1' }, sinceVersion: undefined })],
   availablePackagesQuery: [(word) => availablePackagesQuery([word])],
   // This only searches a file's content for the kernel's name.

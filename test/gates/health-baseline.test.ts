@@ -12,6 +12,7 @@ import {
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { MachineBaseline, StorageState, SystemBaseline } from '../../src/model/run/health.ts';
 import { config } from '../builders/cluster.ts';
+import { buildReading, buildWorkload } from '../builders/workloads.ts';
 
 const unreadable = unknownValue('no answer');
 const server = { machines: { backup: { kind: 'pbs', vmid: 120, name: 'shop' } } };
@@ -35,15 +36,15 @@ for (const [how, keys, isEnrolled] of [
 const before: SystemBaseline = { booted: true, failedUnits: ['old.service'], mounts: ['/', '/srv'] };
 const same: SystemObservation = {
   booted: knownValue(true),
-  failedServices: knownValue(['old.service']),
+  workloads: buildReading({ name: 'old.service', state: 'failed' }),
   mounts: knownValue(['/', '/srv']),
 };
 const worse: SystemObservation = {
   booted: knownValue(false),
-  failedServices: knownValue(['a.service', 'old.service']),
+  workloads: buildReading({ name: 'a.service', state: 'failed' }, { name: 'old.service', state: 'failed' }),
   mounts: knownValue(['/']),
 };
-const blind: SystemObservation = { booted: unreadable, failedServices: unreadable, mounts: unreadable };
+const blind: SystemObservation = { booted: unreadable, workloads: { service: unreadable, container: unreadable }, mounts: unreadable };
 
 test('reports what has broken inside a machine, but not what was broken before', () => {
   assert.deepEqual(listSystemRegressions(before, same), []);
@@ -53,6 +54,12 @@ test('reports what has broken inside a machine, but not what was broken before',
     '/srv is no longer mounted',
   ]);
   assert.deepEqual(listSystemRegressions({}, worse), []);
+});
+
+test('reports a service that keeps crashing after a restart, until it has run for a minute', () => {
+  const baseline = { ...before, workloads: [JSON.stringify(buildWorkload())] };
+  const compare = (ageMs: number) => listSystemRegressions(baseline, { ...same, workloads: buildReading({ restarts: 3, ageMs }) });
+  assert.deepEqual([compare(59_000), compare(60_000)], [['service wiki.service keeps crashing'], []]);
 });
 
 test('what can no longer be read is a regression, unless it could not be read before', () => {

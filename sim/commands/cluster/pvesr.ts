@@ -3,11 +3,13 @@ import type { SimProcess } from '../../hosts/process.ts';
 import { getLastReplicationMs } from '../../cluster/replication.ts';
 import { simulatePve8to9 } from '../packages/release-upgrade.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
+import { simulateUnitFacts } from '../system/unit-facts.ts';
 
 /** Simulates `env NAME=VALUE... PROGRAM...` for pvesr and pve8to9, the only programs that proxroll runs this way. */
 export function simulateEnvCommand(process: SimProcess): number {
   const args = process.argv.slice(1).filter((arg) => !arg.includes('='));
   if (args[0] === 'pvesr' && args[1] === 'status') return printPvesrStatus(process);
+  if (args[0] === 'systemctl') return simulateUnitFacts(process, args.slice(1));
   if (args.includes('pve8to9')) return simulatePve8to9(process);
   return process.fail(127, `env: '${args[0] ?? ''}': No such file or directory`);
 }

@@ -96,7 +96,7 @@ const maxHealthyStartMs = 20 * 60_000;
 /** Returns whether the guest's services, containers and packages were all healthy when it last ran. */
 function isGuestHealthy({ inside, hangs, spec, node, failsToStart, failsToStartOn, isStartBrokenOn }: SimGuest): boolean {
   if (inside === undefined || hangs || failsToStart || failsToStartOn === node) return false;
-  if (isStartBrokenOn?.(inside) === true) return false;
+  if (isStartBrokenOn?.(inside) === true || inside.starts.crashLoops.size > 0) return false;
   const { services, enabledServices, startedByHand, containers = [], apt } = inside;
   const restarted = (spec.inside?.containers ?? []).filter((name) => !startedByHand.includes(name));
   const isDpkgHealthy = apt.states.size === 0 && !apt.interrupted;

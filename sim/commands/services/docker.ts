@@ -1,23 +1,30 @@
 /** Simulates `docker ps`, `docker inspect` and `docker info` with the formats that proxroll uses, as Docker 26.1 answers in the lab. */
-import { isSwarmTask } from '../../../src/clients/linux/autostart.ts';
+import { isSwarmTask } from '../../../src/clients/linux/containers.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDocker(process: SimProcess): number {
   const { containers = [], crashingContainers } = process.node;
   const [, verb, ...options] = process.argv;
-  if (verb === 'inspect') return inspectContainers(process, options.slice(2));
+  if (verb === 'inspect') return inspectContainers(process, options.slice(3));
   if (verb === 'info') process.out(containers.some(isSwarmTask) ? '1' : '0');
   else process.out(...containers, ...(options.includes('status=running') ? [] : crashingContainers));
   return 0;
 }
 
 function inspectContainers(process: SimProcess, names: readonly string[]): number {
-  const { containers = [], crashingContainers, startedByHand } = process.node;
-  const existing = names.filter((name) => containers.includes(name) || crashingContainers.includes(name));
+  const { node } = process;
+  const { containers = [], createdContainers, crashingContainers, startedByHand, starts } = node;
+  const existing = names.filter((name) => [containers, crashingContainers, createdContainers].some((list) => list.includes(name)));
   for (const name of existing) {
     // Swarm tasks have no restart policy, because Swarm restarts them itself.
     const policy = isSwarmTask(name) || startedByHand.includes(name) ? 'no' : 'unless-stopped';
-    process.out(`/${name} ${crashingContainers.includes(name) ? 30 : 0} ${policy}`);
+    const isCrashing = crashingContainers.includes(name);
+    const status = containers.includes(name) ? 'running' : isCrashing || starts.awaitingRestart.has(name) ? 'restarting' : 'exited';
+    const { atMs = node.bootedAtMs, restarts = 0 } = starts.get(name) ?? {};
+    const startedAt = JSON.stringify(new Date(node.getWallTimeMs(atMs)));
+    const state = JSON.stringify({ Status: status, ExitCode: status === 'running' ? 0 : 1, Error: '' });
+    process.out(`/${name} ${isCrashing ? 30 : restarts} ${status} ${startedAt} ${policy} example/${name}:latest ${state}`);
   }
-  return existing.length === names.length ? 0 : 1;
+  const missing = names.filter((name) => !existing.includes(name));
+  return missing.length === 0 ? 0 : process.fail(1, ...missing.map((name) => `Error response from daemon: No such container: ${name}`));
 }

@@ -33,6 +33,8 @@ import { hookSupervisorScript, readHookFilesScript } from '../../../src/clients/
 import { escapeDollarSignsForSystemd } from '../../../src/clients/linux/sandbox.ts';
 import { aptPinsWrapperScript } from '../../../src/clients/apt/pins.ts';
 import { simulatedRejectionScripts } from '../cluster/rejections.ts';
+import { restartingUnitsScript } from '../../../src/stages/pve/clients/restarting-units.ts';
+import { printRestartingUnits } from './unit-facts.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -59,6 +61,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === unitLogScript) return simulateJournalctl(process);
   if (flag === '-c' && script === newUnitLogLinesScript) return printLogPart(process);
   if (flag === '-c' && script === aptStatusWrapperScript) return runAptWithStatusFile(process);
+  if (flag === '-c' && script === restartingUnitsScript) return printRestartingUnits(process);
   if (flag === '-c' && script === bootIdScript) return printUnitStart(process, '/proc/sys/kernel/random/boot_id', 'SoftRebootsCount');
   if (flag === '-c' && script === uptimeScript)
     return printUnitStart(process, '/proc/uptime', 'SoftRebootsCount,UserspaceTimestampMonotonic');

@@ -27,9 +27,6 @@ export function simulateSystemctl(process: SimProcess): number {
       for (const name of process.node.startingServices)
         process.out(`${100 + process.node.enabledServices.indexOf(name)} ${name} start running`);
       return 0;
-    case 'list-unit-files':
-      process.out(...process.node.enabledServices.map((name) => `${name} enabled enabled`));
-      return 0;
     case 'list-units':
       return listUnits(process, args, operands);
     case 'show':
@@ -260,6 +257,7 @@ function stopService({ world, node }: SimProcess, name: string): void {
 function startService({ world, node }: SimProcess, name: string): void {
   if (node.services.includes(name)) return;
   node.services = [...node.services, name];
+  node.starts.recordStart(name, world.timers.now());
   if (name === 'smbd.service') world.log.record({ type: 'door', machine: node.name, door: name, open: true });
 }
 

@@ -11,8 +11,10 @@ import type { StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
-import { readMachineRecords, readOpenProblems } from '../../engine/records/record-store.ts';
+import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import { canOtherRunsPass } from '../../engine/journal/run-state.ts';
+import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
+import { setProblem } from '../../model/records/machine-record.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -20,18 +22,24 @@ export function createInventoryActions(
   listener: RunListener,
   isServiceActive: () => Promise<boolean>,
   onRefreshed: () => Promise<void>,
-): Pick<CliActions, 'readInventory' | 'readMachineRecords' | 'readOpenProblems' | 'refreshInventory'> {
+): Pick<CliActions, 'readInventory' | 'readMachineRecords' | 'readOpenProblems' | 'refreshInventory' | 'acceptDoubt'> {
   const { store } = runtime.ports;
   return {
     readInventory: () => readInventory(store),
     readMachineRecords: () => readMachineRecords(store),
     readOpenProblems: () => readOpenProblems(store),
+    acceptDoubt: async (title) =>
+      !(await isServiceActive()) &&
+      updateMachineRecords(runtime.ports, (records) =>
+        records.map((record) => (record.title === title ? setProblem(record, 'doubt', undefined) : record)),
+      ),
     refreshInventory: async () => {
       if (await isServiceActive())
         return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';
       const cluster = await discoverCluster(runtime);
       const reason = await findReasonToKeepPackageLists(store, cluster);
       const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined });
+      await recheckUpdatedMachines(runtime, cluster);
       await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
       listener.onProblemsReviewed?.(cluster);
       await listener.waitForPending();

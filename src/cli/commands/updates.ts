@@ -10,10 +10,12 @@ import { formatInventoryOverview, formatInventorySummary } from '../../report/up
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
+import { findProblem } from '../../model/records/machine-record.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
   readonly refresh?: true;
+  readonly accept?: true;
   readonly afterRun?: true;
   readonly json?: true;
 }
@@ -25,10 +27,18 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .argument('[name]', 'list the packages of this node, guest (name or VMID) or machine')
     .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
+    .addOption(
+      new Option('--accept', 'confirm that the named machine works, after an update has left that in doubt').conflicts([
+        'cve',
+        'refresh',
+        'json',
+      ]),
+    )
     .option('--json', 'print the result as JSON')
     .addOption(new Option('--after-run', 'only update the inventory and the metrics, as proxroll-inventory.service does').hideHelp())
-    .action(async (name: string | undefined, { cve, refresh, afterRun, json }: UpdatesOptions) => {
+    .action(async (name: string | undefined, { cve, refresh, accept, afterRun, json }: UpdatesOptions) => {
       if (afterRun) return (await session.connect()).inspectAfterRun();
+      if (accept) return acceptDoubt(name, session);
       const actions = await (refresh ? session.connect() : session.connectForRecords());
       if (refresh) {
         // The daily service has no terminal. The reminder comes first, so that it is sent even if the cluster cannot be read.
@@ -56,6 +66,23 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, nowMs, options));
       session.print(assessment.rows.map((row) => formatMachineUpdates(row, options)).join('\n'));
     });
+}
+
+async function acceptDoubt(name: string | undefined, session: CliSession): Promise<void> {
+  const actions = await session.connect();
+  const doubtful = (await actions.readMachineRecords()).filter((record) => findProblem(record, 'doubt') !== undefined);
+  const [record, ...others] = doubtful.filter(
+    ({ title, guest }) => name !== undefined && [title, guest?.name, guest?.vmid.toString()].includes(name),
+  );
+  if (record === undefined || others.length > 0)
+    throw new CommandRefusedError(
+      '--accept needs the name or VMID of one machine that may be broken',
+      doubtful.length === 0 ? 'there is none' : `in doubt: ${doubtful.map(({ title }) => title).join(', ')}`,
+      'see the open problems with: proxroll status',
+    );
+  if (!(await actions.acceptDoubt(record.title)))
+    throw new CommandRefusedError(`${record.title} was not accepted`, 'a run or a refresh is in progress', 'try again when it has ended');
+  session.print(`${record.title} is accepted as it is. A snapshot or backup that was kept for it goes with its next update.`);
 }
 
 /** Keeps the rows with this name. There may be several, because the names of guests need not be unique. */

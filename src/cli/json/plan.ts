@@ -31,6 +31,7 @@ import {
 import { guestFields, machineField, machineTitle } from './machines.ts';
 import { packageSet, withheldUpdate } from './packages.ts';
 import type { RunSchedule } from '../../model/run/run-schedule.ts';
+import type { EndedWorkloads, WorkloadId } from '../../model/health/workload.ts';
 
 type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[number];
 
@@ -205,6 +206,14 @@ const plannedHook = object<Item<Plan['hooks']>>({
   subjects: [texts, 'The machines for which it runs.'],
 });
 
+const endedWorkloads = object<EndedWorkloads>({
+  machine: [text, 'The guest or other machine that restarts, or may restart.'],
+  workloads: [
+    list(object<WorkloadId>({ kind: [oneOf('service', 'container'), 'What it is.'], name: [text, 'Its name.'] })),
+    'What runs in it, but does not start at boot.',
+  ],
+});
+
 type KernelDecisions = NonNullable<Plan['kernelDecisions']>;
 
 const leadNode = object<NonNullable<KernelDecisions['lead']>>({
@@ -274,6 +283,7 @@ export const plan = named(
     schedule: [optional(runSchedule), 'The named schedule with whose settings the plan was made.'],
     manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
     replaces: [optional(replacedRun), 'The unfinished run that a rollback ends first.'],
+    endedByRestart: [optional(list(endedWorkloads)), 'The services and containers that will not come back after a restart.'],
     kernelDecisions: [optional(kernelDecisions), 'What was decided about new kernels.'],
   }),
 );

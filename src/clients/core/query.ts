@@ -219,6 +219,11 @@ export function optionalFileQuery<T, M>(
   });
 }
 
+/** Makes a query yield `undefined` if its program is not installed, so that only a real failure is unknown. */
+export function ifInstalled<T>(query: Query<T>): Query<T | undefined> {
+  return { ...query, parse: (result, host) => (result.exitCode === 127 ? undefined : query.parse(result, host)) };
+}
+
 export function nonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line.trim() !== '');
 }

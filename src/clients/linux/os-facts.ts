@@ -2,7 +2,7 @@
  * Reads a machine's operating system, and the services, ports and mounts that must be available again after the machine has been patched.
  */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
+import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { rebootRequiringPackagePatterns, packageInstallTimesQuery, packagesOwningFilesQuery } from '../apt/dpkg.ts';
 import { diskSpaceQuery } from './host.ts';
 import {
@@ -89,6 +89,12 @@ export const directoriesWrittenByPackages = [
 
 export const packageDiskSpaceQuery = diskSpaceQuery(directoriesWrittenByPackages);
 
+/** Reads the machine's clock in milliseconds. BusyBox knows only whole seconds. */
+export const machineTimeQuery: Query<number> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'date', '+%s'),
+  (text, source) => Number(matchOutputOrThrow(text.trim(), /^(\d{1,12})$/, 'the time', source)[0]) * 1000,
+);
+
 /** Lists the running services. An empty list is treated as an error, because at least the journal service always runs. */
 export const runningServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
@@ -104,26 +110,6 @@ export const runningServicesQuery: Query<readonly string[]> = textQuery(
   (text, source) => parseServiceNames(text, source).sort(),
 );
 
-/**
- * Lists the services that start at boot. Services that start on demand, such as `polkit.service`, are excluded because they may stop at any
- * time.
- */
-export const enabledServicesQuery: Query<readonly string[]> = textQuery(
-  readOnlyCommand(
-    commandTimeoutsMs.systemd,
-    ...splitCommandLineAtSpaces(
-      'systemctl list-unit-files --type=service --state=enabled,enabled-runtime,generated --no-legend --no-pager',
-    ),
-  ),
-  parseServiceNames,
-);
-
-/** Returns the running services that also start at boot. */
-export function filterEnabledServices(running: readonly string[], enabled: readonly string[]): readonly string[] {
-  const all = new Set(enabled);
-  return running.filter((name) => all.has(name) || all.has(name.replace(/@.*/s, '@.service')));
-}
-
 function parseServiceNames(text: string, source: CommandOutputOrigin): string[] {
   return requireLines(text, source, 'a service').map((line) => {
     const [name] = matchOutputOrThrow(line, /^(\S+\.service)\s/, 'a service', source);
@@ -132,7 +118,7 @@ function parseServiceNames(text: string, source: CommandOutputOrigin): string[] 
 }
 
 /** Ports from this number upwards are ephemeral: the kernel assigns them at random, so they change when a program restarts. */
-const firstEphemeralPort = 32_768;
+export const firstEphemeralPort = 32_768;
 
 /** Describes a TCP port on which the machine accepts connections. */
 export interface ListeningPort {

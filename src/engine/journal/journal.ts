@@ -15,9 +15,9 @@ import { Timekeeper } from './timekeeper.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
- * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output.
+ * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output, and 0.7.0 wrote version 2.
  */
-const journalVersion = 2;
+const journalVersion = 3;
 
 type Listener = (entry: JournalEntry, state: RunState) => void;
 
@@ -193,7 +193,7 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
     throw new DamagedLineError('is not JSON');
   }
   const entry = parsed as Partial<Omit<JournalEntry, 'v'>> & { v?: unknown; before?: string };
-  if (entry.v !== 1 && entry.v !== journalVersion)
+  if (![1, 2, journalVersion].some((version) => version === entry.v))
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads versions up to ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );

@@ -52,6 +52,7 @@ import { CancelRequestedError } from './control-requests.ts';
 import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
 import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
+import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -183,7 +184,15 @@ export async function buildFullPlan(
     skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
   const hooks = listPlannedHooks(full, cluster, runtime);
-  return { ...full, ...omitUndefined({ hooks: hooks.length === 0 ? undefined : hooks, schedule: runtime.config.runSchedule }) };
+  const ended = await findEndedWorkloads(full, cluster, runtime);
+  return {
+    ...full,
+    ...omitUndefined({
+      endedByRestart: ended.length === 0 ? undefined : ended,
+      hooks: hooks.length === 0 ? undefined : hooks,
+      schedule: runtime.config.runSchedule,
+    }),
+  };
 }
 
 /**

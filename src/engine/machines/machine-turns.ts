@@ -38,6 +38,7 @@ import { readRecordsBeforeRun } from '../records/record-store.ts';
 import { judgeTurn } from '../records/turn-result.ts';
 import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from './turn-updates.ts';
+import { RestartQueue } from './restart-queue.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -46,7 +47,7 @@ import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from './turn
 type StagePhase = 'before-nodes' | 'after-nodes';
 
 interface StepQueues {
-  readonly restarts: Semaphore;
+  readonly restarts: RestartQueue;
   readonly backups: Semaphore;
 }
 
@@ -60,7 +61,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const { plan } = context.state();
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
-  const queues = { restarts: createSemaphore(1), backups: createSemaphore(1) };
+  const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: createSemaphore(1) };
   const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
   const running = new Map<MachinePlan, Promise<void>>();
   const errors: unknown[] = [];
@@ -279,8 +280,7 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
   try {
     for (const step of steps) {
       const pastRestart = await findPastRestart(step, context);
-      // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
-      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire();
+      if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.node);
       const repeated = listStepsToRepeatBefore(step, context);
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
       for (const due of [...repeated, step]) {

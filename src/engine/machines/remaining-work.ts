@@ -16,6 +16,11 @@ export function listRejectedInstallNotes(machine: string, { warnings }: Pick<Run
     .map(({ headline, advice }) => `${headline}; next: ${advice}`);
 }
 
+/** Returns the warning with which a verification has called the machine neither healthy nor broken. */
+export function findDoubt(machine: string, { warnings }: Pick<RunState, 'warnings'>): RunState['warnings'][number] | undefined {
+  return warnings.find(({ subject, isDoubt }) => subject === machine && isDoubt === true);
+}
+
 /** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
 export function wasOnlyWorkLeftUndone(
   { node, packages, rebooted, ranUpdateCommand }: MachinePatchOutcome,

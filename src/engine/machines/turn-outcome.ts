@@ -12,7 +12,13 @@ import type { FailureConclusion, MachinePatchStage, MachineUndoPlan } from '../r
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
-import { hasUpdateCommandFailed, hasUpdateCommandRunPartly, listRejectedInstallNotes, listRemainingWorkNotes } from './remaining-work.ts';
+import {
+  findDoubt,
+  hasUpdateCommandFailed,
+  hasUpdateCommandRunPartly,
+  listRejectedInstallNotes,
+  listRemainingWorkNotes,
+} from './remaining-work.ts';
 import { getStepStatus, isRestartStep, isRolledBackToSnapshot, isStepOfKind, isUpgradeStep, listTurnSteps } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
@@ -32,7 +38,14 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
   const failedUpdate = listTurnSteps(node, context.state()).find(
     (step) => isStepOfKind(step, 'update-app') && hasUpdateCommandFailed(step, context.state()),
   );
-  const left = [...remainingWork, ...(failedUpdate === undefined ? [] : await listFailureNotes(failedUpdate, context)), ...restartNotes];
+  const doubt = findDoubt(node, context.state());
+  const unverified = failedUpdate ?? (doubt && listTurnSteps(node, context.state()).find((step) => isStepOfKind(step, 'prove')));
+  const left = [
+    ...(doubt === undefined ? [] : [`${doubt.headline}; next: ${doubt.advice}`]),
+    ...remainingWork,
+    ...(unverified === undefined ? [] : await listFailureNotes(unverified, context)),
+    ...restartNotes,
+  ];
   const rejected = listRejectedInstallNotes(node, context.state());
   const hasFailed = failedUpdate !== undefined || rejected.length > 0;
   const hookFailures = await endMachineDisruptions(node, hasFailed ? 'failed' : 'success', context);
@@ -152,7 +165,10 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
   const [last] = steps.filter(isMachineStep);
   if (last === undefined) return;
   const conclusion = await concludeFailure(last, undefined, context);
-  await endFailedTurn(last, { ...conclusion, notes: [notes?.why ?? '', notes?.undone ?? '', ...conclusion.notes] }, context);
+  const doubt = findDoubt(machine, context.state());
+  const undone =
+    doubt === undefined ? notes?.undone : `the guest was rolled back to its snapshot, but ${doubt.headline}; next: ${doubt.advice}`;
+  await endFailedTurn(last, { ...conclusion, notes: [notes?.why ?? '', undone ?? '', ...conclusion.notes] }, context);
 }
 
 async function concludeFailure(step: MachineStep, code: PauseError['code'] | undefined, context: RunContext): Promise<FailureConclusion> {

@@ -2,18 +2,27 @@
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { type MachineRecord, findProblem, setProblem } from '../../model/records/machine-record.ts';
-import type { RunState } from '../journal/run-state.ts';
 import { matchRecordsToGuests } from './match-cluster.ts';
 import { updateCopies } from './run-copies.ts';
-import { updateProblems } from './run-problems.ts';
+import { updateDoubt, updateProblems } from './run-problems.ts';
 import { judgeTurn } from './turn-result.ts';
 import { updateHarmfulUpdate } from './harmful-update.ts';
 import { updateUnrelatedDamage } from './unrelated-damage.ts';
+import { getStepRecoveryData, type RunState } from '../journal/run-state.ts';
+import { listTurnSteps } from '../machines/turn-progress.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
 /** Each update sees the result of those before it. It is also called for machines that the run has left alone. */
-const runUpdates: readonly RunUpdate[] = [updateLastTurn, updateHarmfulUpdate, updateUnrelatedDamage, updateProblems, updateCopies];
+const runUpdates: readonly RunUpdate[] = [
+  updateLastTurn,
+  updateHarmfulUpdate,
+  updateUnrelatedDamage,
+  updateProblems,
+  updateDoubt,
+  updateRecheck,
+  updateCopies,
+];
 
 export function applyRunToRecords(records: readonly MachineRecord[], state: RunState): readonly MachineRecord[] {
   return addMachinesOfRun(records, state).map((record) => (record.isGone === true ? record : applyRunToRecord(record, state)));
@@ -62,4 +71,16 @@ function updateLastTurn(record: MachineRecord, state: RunState): MachineRecord {
   if (result === undefined || result === 'skipped') return record;
   const atMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
   return { ...record, lastTurn: { run: state.run, atMs, result } };
+}
+
+/** No refresh has come for this long if the record is being rebuilt from old journals. */
+const maxRecheckDelayMs = 2 * 24 * 60 * 60_000;
+
+/** If a second turn comes before the refresh, the first one stays, because the second baseline may already have the damage. */
+function updateRecheck(record: MachineRecord, state: RunState): MachineRecord {
+  const { title, lastTurn, recheck } = record;
+  if (lastTurn?.run !== state.run || (lastTurn.result !== 'verified' && lastTurn.result !== 'work-left')) return record;
+  const hasBaseline = listTurnSteps(title, state).some(({ id }) => getStepRecoveryData(state, id)?.['workloads'] !== undefined);
+  if (!hasBaseline || (recheck !== undefined && lastTurn.atMs - recheck.atMs < maxRecheckDelayMs)) return record;
+  return { ...record, recheck: { run: state.run, title, atMs: lastTurn.atMs } };
 }

@@ -1,18 +1,17 @@
 /** Applies `keep_runs` and `keep_days` without losing what the records need. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { findProblem } from '../../model/records/machine-record.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { deleteOldRuns, type RunRetention } from '../journal/stored-runs.ts';
 import { readMachineRecords, updateMachineRecords } from './record-store.ts';
 
 /**
- * A journal is deleted only once the stored records include it. A run whose damage is still open stays, because its logs are needed for the
+ * A journal is deleted only once the stored records include it. A run whose damage or doubt is still open stays, because its logs are needed for the
  * repair, and a damaged record is rebuilt from it.
  */
 export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: ClusterState, retention: RunRetention): Promise<void> {
   if (!(await updateMachineRecords(ports, (records) => records, cluster))) return;
-  const needed = (await readMachineRecords(ports.store)).flatMap(
-    (record) => findProblem(record, 'damage')?.repair?.runs.map(({ run }) => run) ?? [],
+  const needed = (await readMachineRecords(ports.store)).flatMap((record) =>
+    record.problems.flatMap(({ repair }) => repair?.runs.map(({ run }) => run) ?? []),
   );
   await deleteOldRuns(ports.store, retention, needed);
 }

@@ -2,10 +2,10 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { isOwnCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../model/records/guest-copy.ts';
-import { findProblem, hasOpenFailure, setProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findProblem, hasOpenFailure, setProblem, type MachineRecord, type OpenProblem } from '../../model/records/machine-record.ts';
 import { pluralize } from '../../model/text/format.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
-import { listRemainingWorkNotes } from '../machines/remaining-work.ts';
+import { findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { isRestartStep, isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
 import { omitNotesOfGoneCopies } from './copy-notes.ts';
 import { judgeTurn } from './turn-result.ts';
@@ -42,7 +42,7 @@ export function updateCopies(record: MachineRecord, state: RunState): MachineRec
  */
 export function moveHoldToNewProblem(record: MachineRecord | undefined, run: string): readonly GuestCopy[] {
   const { copies = [] } = record ?? {};
-  const wasDamaged = (findProblem(record, 'damage')?.run ?? run) !== run;
+  const wasDamaged = (findPossibleDamage(record)?.run ?? run) !== run;
   const isMoving = copies.some(({ precedes }) => precedes === 'failure' || (precedes === 'damage' && wasDamaged));
   return copies.map(({ precedes, heldFor, ...copy }): GuestCopy => {
     if (isMoving && precedes !== undefined) return { ...copy, heldFor: 'failure' };
@@ -52,9 +52,23 @@ export function moveHoldToNewProblem(record: MachineRecord | undefined, run: str
 
 /** Returns `failure` if the guest had no open failure before this run, and `damage` if it had only a harmless one. */
 function findNewProblem(record: MachineRecord, { lastAtMs }: RunState): GuestCopy['precedes'] {
-  const [damage, failure] = [findProblem(record, 'damage'), findProblem(record, 'failure')];
+  const [damage, failure] = [findPossibleDamage(record), findProblem(record, 'failure')];
   if ([damage, failure].every((problem) => problem === undefined || problem.sinceMs === lastAtMs)) return 'failure';
   return damage?.sinceMs === lastAtMs ? 'damage' : undefined;
+}
+
+/** Real damage needs the held copy more than a doubt does. */
+function findPossibleDamage(record: MachineRecord | undefined): OpenProblem | undefined {
+  return findProblem(record, 'damage') ?? findProblem(record, 'doubt');
+}
+
+/** Keeps the backup of a turn whose damage has shown only later. It replaces a copy that is held for a harmless failure. */
+export function holdCopyOfRun(record: MachineRecord, run: string): MachineRecord {
+  const { copies = [] } = record;
+  const chosen = copies.filter((copy) => isOwnCopy(copy) && copy.isObsolete !== true && copy.run <= run).at(-1);
+  if (chosen === undefined) return record;
+  const released = copies.map(({ heldFor, ...copy }): GuestCopy => (heldFor === 'restart' ? { ...copy, heldFor } : copy));
+  return { ...record, copies: hold(released, [released[copies.indexOf(chosen)]], 'failure') };
 }
 
 function listSteps(machine: string, { steps, droppedSteps }: RunState): readonly StepState[] {
@@ -97,7 +111,7 @@ function applyTurn(
 ): readonly GuestCopy[] {
   const { title } = record;
   const result = judgeTurn(title, state);
-  if (result === 'failed' || result === 'damaged') {
+  if (result === 'failed' || result === 'damaged' || findDoubt(title, state) !== undefined) {
     // The administrator's retention may prune their backup at any time.
     const fallback = used === undefined || used.state === 'foreign' ? copies.filter((copy) => copy.state !== 'foreign').at(-1) : undefined;
     const [chosen, precedes] = [[used, fallback], findNewProblem(record, state)];

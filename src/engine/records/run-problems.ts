@@ -7,10 +7,10 @@ import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/pl
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { findProblem, setProblem, type MachineRecord, type OpenProblem } from '../../model/records/machine-record.ts';
 import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
-import { isUnhealthyAtEnd } from '../journal/outcome.ts';
+import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { listUnpatchedMachines } from '../journal/unpatched-machines.ts';
-import { failedUpdateDetail, listRemainingWorkNotes } from '../machines/remaining-work.ts';
+import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
 import { findMachinePlan } from '../machines/turn-updates.ts';
 import { findScheduleOfRun } from '../schedules/holding-run.ts';
@@ -35,6 +35,22 @@ export function updateProblems(record: MachineRecord, state: RunState): MachineR
   if (fault === undefined) return unconfirmedSchedule === findSchedule(state) ? confirmed : remaining;
   const isOfCommand = listRemainingWorkNotes(record.title, state).length > 0 || undefined;
   return setProblem(remaining, 'unpatched', { ...describeProblem([fault.why], fault.remedy, state), ...omitUndefined({ isOfCommand }) });
+}
+
+/** The first doubt keeps its remedy, which leads back to the last state that is known to be good. */
+export function updateDoubt(record: MachineRecord, state: RunState): MachineRecord {
+  const { title } = record;
+  const doubt = findDoubt(title, state);
+  if (doubt === undefined) return record;
+  const turn = state.nodesDone.find(({ node }) => node === title);
+  const notes = turn === undefined || hasTurnFailed(turn) ? [doubt.headline] : turn.left.map(omitSnapshotAge);
+  const copyNotes = listCopyNotes(notes, (record.copies ?? []).concat(findCopyOfTurn(title, state) ?? []));
+  const first = findProblem(record, 'doubt');
+  const repair = { isConfirmed: true, runs: [...(first?.repair?.runs.slice(0, 1) ?? []), { run: state.run, title }] };
+  return setProblem(record, 'doubt', {
+    ...(first ?? { ...describeProblem(notes, doubt.advice, state), ...omitUndefined({ copyNotes }) }),
+    repair,
+  });
 }
 
 function findFault(title: string, state: RunState): UnpatchedMachine | undefined {

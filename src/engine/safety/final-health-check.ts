@@ -8,6 +8,7 @@ import { buildRecoveryTargets, isAwaitingOwnVerification, listPatchedMachines, l
 import { waitForRecovery } from './recovery-gate.ts';
 import type { RecoveryProbeTarget } from '../runtime.ts';
 import type { WaitNotice } from '../steps/wait.ts';
+import { warnOfEndedWorkloads } from './ended-workloads.ts';
 
 /** No step is in progress during the final check, so nothing else says what the run waits for. */
 export const finalCheckNotice: WaitNotice = { subject: 'cluster', afterMs: 30_000 };
@@ -30,6 +31,7 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
   const down = new Set(listDownNodesAndGuests(observed, context.state().temporaryChanges).map(({ subject }) => subject));
   const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
   const unresponsive = await waitForRecovery(targets, { purpose: 'report', timeoutMs, notice: finalCheckNotice }, context);
+  await warnOfEndedWorkloads(context);
   const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
   const gone = listDownNodesAndGuests(after, context.state().temporaryChanges);
   const nodes = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.listFinalNodeProblems(context) : logged;
@@ -55,6 +57,7 @@ export async function checkHealthAfterCancellation(context: RunContext): Promise
     { purpose: 'report', timeoutMs, notice: finalCheckNotice },
     context,
   );
+  await warnOfEndedWorkloads(context);
   return [...(await context.runtime.stages.nodes.listFailedHaGuests(context)), ...unresponsive];
 }
 

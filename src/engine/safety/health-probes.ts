@@ -5,7 +5,7 @@ import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { guestAgentPingQuery } from '../../clients/proxmox/guests/agent-ping.ts';
 import { excludeOtherMachinesAddresses, getGuestSettings, getMachineSshTarget } from '../../config/machine-settings.ts';
-import { isGuestEnrolled } from '../../gates/health-baseline.ts';
+import { canEnterGuest, isGuestEnrolled } from '../../gates/health-baseline.ts';
 import type { ProbeResult, Regression } from '../../gates/recovery.ts';
 import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { describeUrl } from '../../model/secrets/public-form.ts';
@@ -59,9 +59,9 @@ export async function takeGuestBaseline(
     advice: `on ${guest.node}: ${kind === 'qemu' ? `qm agent ${vmid} ping, and ` : ''}pvesm status; then: proxroll resume`,
   };
   const { ssh } = getMachineSshTarget(config, machineId);
-  const { agent, isWindows = false } = guest.config.known ? guest.config.value : {};
+  const { agent } = guest.config.known ? guest.config.value : {};
   const isEnrolled = isGuestEnrolled(guest, config);
-  const hasShell = isEnrolled && !isWindows && (kind === 'lxc' || agent !== undefined || ssh !== undefined);
+  const hasShell = canEnterGuest(guest, config);
   const checks = isEnrolled ? getGuestSettings(config, guest).checks.map(describeUrl) : [];
   const candidates = [...(agent === undefined ? [] : [agentProbe]), ...(hasShell ? [shellProbe] : []), ...checks];
   let reading: SystemReading | undefined;

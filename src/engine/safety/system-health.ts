@@ -1,29 +1,30 @@
 /** Reads the state inside a guest or another machine: whether it has booted, its failed units, its mounts, and whether it resolves names. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries, runQueryList, tryQuery, type Query, type QueryResults } from '../../clients/core/query.ts';
-import { listFailedEnabledUnits, mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
+import { mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
 import { repositoryHostsQuery, resolvesNameQuery } from '../../clients/linux/name-resolution.ts';
 import {
   bootIdAndPid1StartTimeQuery,
   dataFileSystemMountsQuery,
-  enabledServicesQuery,
   globalIpAddressesQuery,
   listeningPortsQuery,
 } from '../../clients/linux/os-facts.ts';
 import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd.ts';
 import { listNameResolutionRegressions, listSystemRegressions } from '../../gates/health-baseline.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { combineQueryResults, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { SystemBaseline } from '../../model/run/health.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
+import { isRunning, listKnownWorkloads, parseWorkload, serializeWorkload } from '../../model/health/workload.ts';
+import { readWorkloads, workloadQueries } from './read-workloads.ts';
 
 const systemQueries = {
   start: bootIdAndPid1StartTimeQuery,
   addresses: globalIpAddressesQuery,
   booted: hasBootedQuery,
-  failed: failedUnitsQuery,
+  ...workloadQueries,
   mounts: dataFileSystemMountsQuery,
 };
 
@@ -36,7 +37,13 @@ export interface SystemReading {
 
 /** @throws ShellError or UnreadableStateError if commands cannot be run in the machine. */
 export async function readSystemBaseline(hostShell: HostShell): Promise<SystemReading> {
-  const queries = { ...systemQueries, listeners: listeningPortsQuery, fstab: mountsExpectedAfterBootQuery, hosts: repositoryHostsQuery };
+  const queries = {
+    ...systemQueries,
+    failed: failedUnitsQuery,
+    listeners: listeningPortsQuery,
+    fstab: mountsExpectedAfterBootQuery,
+    hosts: repositoryHostsQuery,
+  };
   const facts = await runQueries(hostShell, queries);
   unwrapQueryResultOrThrow(facts.start);
   const hosts = valueOrDefault(facts.hosts, []);
@@ -44,6 +51,7 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
   const system = omitUndefined({
     booted: valueOrDefault(facts.booted, false) ? (true as const) : undefined,
     failedUnits: valueOrDefault(facts.failed, undefined),
+    workloads: listKnownWorkloads(await readWorkloads(hostShell, facts)).map(serializeWorkload),
     resolvedName: findResolvedName(hosts, await runQueryList(hostShell, hosts.map(resolvesNameQuery))),
   });
   return {
@@ -80,17 +88,17 @@ export async function compareSystemWithBaseline(
   isFinal: boolean,
   context: RunContext,
 ): Promise<SystemComparison> {
-  const queries = { ...systemQueries, enabled: enabledServicesQuery };
-  const facts = (await runQueries(hostShell, { ...queries, ...getLookupQueries(baseline.resolvedName) })) as QueryResults<typeof queries> &
+  const facts = (await runQueries(hostShell, { ...systemQueries, ...getLookupQueries(baseline.resolvedName) })) as QueryResults<
+    typeof systemQueries
+  > &
     LookupResult;
   unwrapQueryResultOrThrow(facts.start);
-  const failedServices = mapQueryResult(combineQueryResults({ failed: facts.failed, enabled: facts.enabled }), ({ failed, enabled }) =>
-    listFailedEnabledUnits(failed, enabled),
-  );
+  const workloads = await readWorkloads(hostShell, facts, (baseline.workloads ?? []).map(parseWorkload).filter(isRunning));
+  (context.perRun.lastWorkloadReadings ??= new Map()).set(hostShell.host.name, workloads);
   return {
     addresses: valueOrDefault(facts.addresses, []),
     regressions: [
-      ...listSystemRegressions(baseline, { booted: facts.booted, failedServices, mounts: facts.mounts }),
+      ...listSystemRegressions(baseline, { booted: facts.booted, workloads, mounts: facts.mounts }),
       ...(await judgeNameResolution(baseline.resolvedName, facts, isFinal, context)),
     ],
   };

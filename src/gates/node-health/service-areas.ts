@@ -3,6 +3,7 @@ import { lrmUnit } from '../../model/cluster/ha-lrm.ts';
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import { isLrmBlocked } from '../../model/run/temporary-change.ts';
 import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+import { steadyAfterMs } from '../machine-health/steadiness.ts';
 
 /** These units belong to a job of proxroll or to a guest, whose failures are reported where they happen. */
 const jobOrGuestUnit = /^proxroll[-.]|^pve-container(-debug)?@|^\d+\.scope$/;
@@ -34,6 +35,21 @@ export function compareFailedUnits(question: NodeHealthQuestion, { failedUnits }
       .map((unit) => ({
         headline: `${unit} on ${node} has failed since ${moment === 'undrain' ? 'the drain' : 'patching began'}`,
         key: { kind: 'unit', names: [unit] },
+        ...warnIf(moment === 'later-run'),
+      })),
+  );
+}
+
+/** Retries during a boot end by themselves, and the run waits for that. */
+export function compareRestarts({ node, moment, baseline }: NodeHealthQuestion, { restartingUnits }: NodeReadings): readonly Difference[] {
+  const known = baseline.restartingUnits;
+  if (known === undefined || restartingUnits === undefined) return [];
+  return compareReading('unit', restartingUnits, (units) =>
+    units
+      .filter(({ name, upMs }) => upMs < steadyAfterMs && !known.includes(name) && !baseline.failedUnits.includes(name))
+      .map(({ name }) => ({
+        headline: `${name} on ${node} keeps crashing`,
+        key: { kind: 'unit', names: [name] },
         ...warnIf(moment === 'later-run'),
       })),
   );

@@ -1,13 +1,13 @@
 /** Compares a damaged machine with the baselines in the journal of the run that damaged it. This changes nothing. */
 import { dpkgAuditQuery } from '../../clients/apt/dpkg.ts';
-import type { HostShell } from '../../clients/core/command.ts';
-import { runQueries, runQueryList, tryQuery } from '../../clients/core/query.ts';
-import { autostartContainersQuery, mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
-import { enabledServicesQuery, filterEnabledServices } from '../../clients/linux/os-facts.ts';
+import { tryQuery } from '../../clients/core/query.ts';
+import { mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { buildRecoveryTargets, listNodeBaselines, toMachineBaseline } from '../../engine/safety/baselines.ts';
-import { findServedResourceRegressions } from '../../engine/safety/served-resources.ts';
-import { judgeNameResolution } from '../../engine/safety/system-health.ts';
+import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
+import { describeCrashing, listCrashing, steadyAfterMs } from '../../gates/machine-health/steadiness.ts';
+import { listCrashingSince, listFailures } from '../../gates/machine-health/workloads.ts';
+import { isRunning, type Workload } from '../../model/health/workload.ts';
 import { findPostRestartHealthProblem } from '../../gates/recovery.ts';
 import { listUnconfiguredItems, omitRemovedItems } from '../../gates/removed-on-purpose.ts';
 import { judgeNodeByRecord } from '../../gates/watched-nodes.ts';
@@ -16,15 +16,12 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { storageServerHealthChecks } from '../../stages/machines/server-checks.ts';
-import { openrcEnabledServicesQuery } from '../../stages/os-patching/clients/openrc.ts';
-import { diffMachineHealthAgainstBaseline } from '../../stages/os-patching/verification/baseline-diff.ts';
-import { readCurrentHealth, type StageSpecificHealthChecks } from '../../stages/os-patching/verification/read-baseline.ts';
-import {
-  getRecordedLists,
-  parseServedResources,
-  type MachineHealthBaseline,
-} from '../../stages/os-patching/verification/recorded-baseline.ts';
-import { omitEditedChecks } from '../../stages/os-patching/verification/service-probes.ts';
+import { compareHealth, type HealthComparison } from '../../stages/os-patching/verification/compare-health.ts';
+import { observeMachine } from '../../stages/os-patching/verification/observe-machine.ts';
+import { noExtraChecks, readHealth } from '../../stages/os-patching/verification/read-baseline.ts';
+import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/verification/recorded-baseline.ts';
+import { stableForMs } from '../../stages/os-patching/verification/settling.ts';
+import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verification/verdict.ts';
 import { listHaRecoveryProblems } from '../../stages/pve/steps/recovery-checks.ts';
 import { checkWebInterface } from '../../stages/pve/steps/upgrade-damage.ts';
 
@@ -81,58 +78,68 @@ export async function inspectPatchedMachine(
   removedByRun: readonly string[] | 'now',
   context: RunContext,
 ): Promise<DamageInspection> {
-  const extra: StageSpecificHealthChecks = step.kind.startsWith('machines:')
-    ? storageServerHealthChecks
-    : { read: () => Promise.resolve({}), missing: {} };
-  const hostShell = getHostShell(context, step.node);
-  const stored = getRecordedLists(step, context);
-  const before = omitEditedChecks(extra.upgradeStored?.(stored) ?? stored, step, context);
-  const [resolvedName] = before['resolves'] ?? [];
-  const { current, ...lookup } = await readCurrentHealth(step, resolvedName, context, extra);
-  const unconfigured = listUnconfiguredItems(before, await readConfiguredItems(hostShell, before, current));
+  const before = getRecordedLists(step, context);
+  const unconfigured = listUnconfiguredItems(before, await readConfiguredItems(step, before, context));
   const byRun = removedByRun === 'now' ? unconfigured : removedByRun.filter((key) => unconfigured.includes(key));
   const expected = omitRemovedItems(
     before,
     unconfigured.filter((key) => !byRun.includes(key)),
   );
-  const { regressions, beyondRollback } = diffMachineHealthAgainstBaseline(expected, current, extra.missing);
+  // The query fails on a machine without dpkg.
+  const isInstalled = valueOrDefault(await tryQuery(getHostShell(context, step.node), dpkgAuditQuery), '') === '';
   return {
     removedByRun: byRun,
-    regressions: [
-      ...regressions,
-      ...beyondRollback,
-      ...(await findServedResourceRegressions(parseServedResources(before), context)).map(({ text }) => text),
-      ...(await judgeNameResolution(resolvedName, lookup, true, context)),
-      // The query fails on a machine without dpkg.
-      ...(valueOrDefault(await tryQuery(hostShell, dpkgAuditQuery), '') === '' ? [] : [halfInstalled]),
-    ],
+    regressions: [...(await watchForProblems(step, expected, context)), ...(isInstalled ? [] : [halfInstalled])],
   };
 }
 
-/** Reads which services, mounts and containers of the baseline still run, or are set up to. */
-async function readConfiguredItems(
-  hostShell: HostShell,
-  before: MachineHealthBaseline,
-  current: MachineHealthBaseline,
-): Promise<MachineHealthBaseline> {
-  const { systemd, openrc, fstab } = await runQueries(hostShell, {
-    systemd: enabledServicesQuery,
-    openrc: openrcEnabledServicesQuery,
-    fstab: mountsExpectedAfterBootQuery,
-  });
-  const enabled = systemd.known ? systemd : openrc;
-  const { containers: running = [], mounts = [] } = current;
-  const stopped = (before['containers'] ?? []).filter((name) => current['containers']?.includes(name) === false);
-  const engines =
-    stopped.length === 0
-      ? []
-      : await runQueryList(
-          hostShell,
-          (['docker', 'podman'] as const).map((engine) => autostartContainersQuery(engine, stopped, Infinity)),
-        );
+/** Nothing is starting at a refresh, so the first problem ends the watch. Only the all-clear takes as long as after an update. */
+function watchForProblems(step: MachineStep, baseline: MachineHealthBaseline, context: RunContext): Promise<readonly string[]> {
+  const extra = step.kind.startsWith('machines:') ? storageServerHealthChecks : noExtraChecks;
+  let verdict: HealthVerdict | undefined;
+  const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
+    const { comparison } = await readHealth(step, baseline, 'refresh', context, extra);
+    verdict = advanceVerdict(verdict, { atMs, comparison, startup: { isBooting: false, jobs: [] } }, Infinity);
+    const crashing = [...listCrashingSinceTurn(comparison, step, context), ...listCrashing(verdict.crashes, atMs, 1).map(describeCrashing)];
+    const problems = [...verdict.evidence, ...crashing];
+    if (problems.length > 0 || verdict.result === 'healthy') return { value: problems };
+    return { waitingFor: 'its services to stay up', onTimeout: () => ['its services have not stayed up for long enough yet'] };
+  };
+  return waitUntil({ purpose: 'report', timeoutMs: steadyAfterMs + stableForMs, pollMs: 2500, poll }, context);
+}
+
+function listCrashingSinceTurn({ workloads }: HealthComparison, step: MachineStep, context: RunContext): readonly string[] {
+  const { nodesDone, lastAtMs } = context.state();
+  const sinceMs = context.runtime.ports.clock.now() - (nodesDone.find(({ node }) => node === step.node)?.atMs ?? lastAtMs);
+  return listCrashingSince(workloads, sinceMs);
+}
+
+/**
+ * Lists what has failed or keeps crashing since a verified turn. What is merely stopped does not count, because the administrator may have
+ * stopped it. Returns `undefined` if the services or containers cannot be read.
+ */
+export async function listLateFailures(step: MachineStep, context: RunContext): Promise<readonly string[] | undefined> {
+  const before = getRecordedLists(step, context);
+  const observation = await observeMachine(getHostShell(context, step.node), before);
+  const comparison = compareHealth(before, observation);
+  const failed = listFailures(comparison.workloads.filter((judged) => judged.before !== undefined));
+  const all = [...failed, ...listCrashingSinceTurn(comparison, step, context)];
+  return all.length > 0 || Object.values(observation.workloads).every(({ known }) => known) ? all : undefined;
+}
+
+/** Reads which services, mounts and containers of the baseline are still set up to run. */
+async function readConfiguredItems(step: MachineStep, before: MachineHealthBaseline, context: RunContext): Promise<MachineHealthBaseline> {
+  const hostShell = getHostShell(context, step.node);
+  const observation = await observeMachine(hostShell, before);
+  const fstab = await tryQuery(hostShell, mountsExpectedAfterBootQuery);
+  const configured = compareHealth(before, observation).workloads.filter(({ now }) => now?.startMode === 'boot' || isRunning(now));
+  const listNames = (kind: Workload['kind']): readonly string[] | undefined =>
+    observation.workloads[kind].known
+      ? configured.flatMap((judged) => (judged.before?.kind === kind ? judged.before.name : []))
+      : undefined;
   return omitUndefined({
-    services: enabled.known ? filterEnabledServices(before['services'] ?? [], enabled.value) : undefined,
-    mounts: fstab.known ? [...fstab.value, ...mounts] : undefined,
-    containers: engines.some(({ known }) => known) ? [...running, ...engines.flatMap((names) => valueOrDefault(names, []))] : undefined,
+    services: listNames('service'),
+    mounts: fstab.known ? [...fstab.value, ...(observation.lists['mounts'] ?? [])] : undefined,
+    containers: listNames('container'),
   });
 }

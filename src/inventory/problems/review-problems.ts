@@ -14,20 +14,14 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import {
-  findProblem,
-  isWorsening,
-  setProblem,
-  type MachineRecord,
-  type OpenProblem,
-  type RepairState,
-} from '../../model/records/machine-record.ts';
+import { isWorsening, type MachineRecord, type OpenProblem, type RepairState } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import { inspectPatchedMachine, listNodeRegressions, listProbeRegressions, type DamageInspection } from './inspect-damage.ts';
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/records/turn-result.ts';
+import { findDoubt } from '../../engine/machines/remaining-work.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -38,22 +32,22 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   if (!cluster.guests.known) return;
   const reviews = new Map<string, RepairState | undefined>();
   // A review does not apply if another run has damaged the machine meanwhile.
-  const getKey = ({ runs }: RepairState): string => runs.map(({ run, title }) => `${run}/${title}`).join();
-  for (const record of await readMachineRecords(runtime.ports.store, cluster)) {
-    const repair = findProblem(record, 'damage')?.repair;
-    if (repair !== undefined) reviews.set(getKey(repair), await reviewDamage(record, repair, cluster, runtime));
-  }
+  const getKey = ({ kind, repair }: OpenProblem): string => `${kind} ${repair?.runs.map(({ run, title }) => `${run}/${title}`).join()}`;
+  for (const record of await readMachineRecords(runtime.ports.store, cluster))
+    for (const problem of record.problems)
+      if (problem.repair !== undefined) reviews.set(getKey(problem), await reviewDamage(record, problem.repair, cluster, runtime));
+  const applyReview = (problem: OpenProblem): readonly OpenProblem[] => {
+    if (!reviews.has(getKey(problem))) return [problem];
+    const repair = reviews.get(getKey(problem));
+    return repair === undefined ? [] : [{ ...problem, repair }];
+  };
   const update = (record: MachineRecord): MachineRecord => {
     const ended = record.problems.filter((problem) => inventory !== undefined && isObsolete(problem, record, inventory, cluster, runtime));
-    const open = {
+    return {
       ...record,
       ...omitUndefined({ unconfirmedSchedule: ended.find(({ kind }) => kind === 'unpatched')?.schedule }),
-      problems: record.problems.filter((problem) => !ended.includes(problem)),
+      problems: record.problems.filter((problem) => !ended.includes(problem)).flatMap(applyReview),
     };
-    const damage = findProblem(open, 'damage');
-    if (damage?.repair === undefined || !reviews.has(getKey(damage.repair))) return open;
-    const repair = reviews.get(getKey(damage.repair));
-    return setProblem(open, 'damage', repair && { ...damage, repair });
   };
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
 }
@@ -114,7 +108,12 @@ async function inspectDamage(
   if (target.kind !== 'machine') return { regressions: [target.row.readError ?? 'its state is unknown'] };
   context.hosts.registerMachine(title, target.host);
   const hasJustEnded = Math.abs(runtime.ports.clock.now() - state.lastAtMs) < afterRunMs;
-  const own = await inspectPatchedMachine(step, removedByRun ?? (hasJustEnded ? 'now' : []), context);
+  // What has vanished in a doubtful turn must not pass for the administrator's removal, however late the first inspection is.
+  const own = await inspectPatchedMachine(
+    step,
+    removedByRun ?? (hasJustEnded || findDoubt(title, state) !== undefined ? 'now' : []),
+    context,
+  );
   return { ...own, regressions: [...own.regressions, ...probed] };
 }
 

@@ -13,6 +13,7 @@ export type NodeReadings = Pick<
   HostFacts,
   | 'services'
   | 'failedUnits'
+  | 'restartingUnits'
   | 'zfs'
   | 'zfsPools'
   | 'redundancy'

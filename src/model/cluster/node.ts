@@ -98,6 +98,8 @@ export interface HostFacts {
   /** The state of DRBD, multipath and GlusterFS. It is missing if the node uses none of them. */
   readonly redundancy?: QueryResult<readonly RedundantStorageFacts[]>;
   readonly failedUnits: QueryResult<readonly string[]>;
+  /** It is missing in what releases up to 0.7.0 have stored. */
+  readonly restartingUnits?: QueryResult<readonly RestartingUnit[]>;
   /** The result of `systemctl is-active` for each of the node's essential units. */
   readonly services: QueryResult<Readonly<Record<string, string>>>;
   /** Interfaces and bridges that are up, except those of guests. */
@@ -312,4 +314,11 @@ export function describeZfsPoolProblem(node: string, { name, state, condition }:
   const pool = `pool ${name} of ${node}`;
   if (condition === 'healing') return `${pool} is being resilvered`;
   return state === 'ONLINE' ? `${pool} has errors` : `${pool} is ${state}`;
+}
+
+/** A service that systemd has restarted several times. */
+export interface RestartingUnit {
+  readonly name: string;
+  /** How long it has run since the last time. */
+  readonly upMs: number;
 }

@@ -269,6 +269,8 @@ export type NodeStepKind = NodeStep['kind'];
 export interface NodeHealthBaseline {
   readonly bootId: string;
   readonly failedUnits: readonly string[];
+  /** The services that were already restarting themselves regularly. */
+  readonly restartingUnits?: readonly string[];
   /** The essential systemd units that were active. */
   readonly activeServices: readonly string[];
   readonly storages: readonly string[];

@@ -21,12 +21,13 @@ export type TurnResult = (typeof turnResults)[number];
  * - `damage`: a run has left the machine broken or unverified.
  * - `worse`: a node got worse on a new kernel, which is held back.
  * - `failure`: its last update has failed, but it works.
+ * - `doubt`: since its update, something has vanished with no sign of failure, or cannot be read.
  * - `unpatched`: a fault keeps runs from doing all of its work.
  * - `possibly-worse`: a node shows something new on its kernel that does not hold it back.
  * - `repository`: one of its repositories cannot be used.
  * - `copy`: a snapshot or backup that proxroll has made cannot be deleted.
  */
-export const problemKinds = ['damage', 'worse', 'failure', 'unpatched', 'possibly-worse', 'repository', 'copy'] as const;
+export const problemKinds = ['damage', 'worse', 'failure', 'doubt', 'unpatched', 'possibly-worse', 'repository', 'copy'] as const;
 export type ProblemKind = (typeof problemKinds)[number];
 
 const repairStateSchema = z.object({
@@ -54,7 +55,7 @@ const openProblemSchema = z.object({
   schedule: z.string().optional(),
   /** True if it is about the `update` command, so that a run without that command does not end it. */
   isOfCommand: z.literal(true).optional(),
-  /** It is set for damage that a refresh can see the end of. That of a device or a certificate ends with its next successful turn. */
+  /** It is set for a doubt, and for damage that a refresh can see the end of. That of a device or a certificate ends with its next successful turn. */
   repair: repairStateSchema.optional(),
 });
 
@@ -68,6 +69,8 @@ export const machineRecordSchema = z.object({
   isGone: z.literal(true).optional(),
   /** The last turn that was not skipped. */
   lastTurn: z.object({ run: z.string(), atMs: z.number(), result: z.enum(turnResults) }).optional(),
+  /** The verified turn whose services the next refresh checks once more. */
+  recheck: z.object({ run: z.string(), title: z.string(), atMs: z.number() }).optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
   /** What a rollback has not repaired, and whether it showed in a turn that restarted the guest. */
   unrelatedDamage: z.object({ items: z.array(z.string()).readonly(), followsRestart: z.boolean() }).optional(),
@@ -100,7 +103,7 @@ export function isWorsening(kind: ProblemKind): boolean {
 }
 
 export function hasOpenFailure(record: MachineRecord | undefined): boolean {
-  return (findProblem(record, 'damage') ?? findProblem(record, 'failure')) !== undefined;
+  return (findProblem(record, 'damage') ?? findProblem(record, 'failure') ?? findProblem(record, 'doubt')) !== undefined;
 }
 
 /** Opens or updates the problem of this kind, or ends it if there are no details. A problem that is already open keeps its start. */

@@ -18,11 +18,16 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   damage: 'needs repair',
   worse: 'got worse',
   failure: 'update failed',
+  doubt: 'may be broken',
   unpatched: 'not patched',
   'possibly-worse': 'may have got worse',
   repository: 'broken repository',
   copy: 'copy not deleted',
 };
+
+export function formatDoubtAdvice(target: string): string {
+  return `check that it works; to accept it as it is: proxroll updates ${target} --accept`;
+}
 
 /** The most serious kind comes first, and within a kind the oldest problem. */
 export function listOpenProblems(records: readonly MachineRecord[]): readonly MachineProblem[] {

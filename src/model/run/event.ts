@@ -287,6 +287,8 @@ export type RunEvent =
       readonly isRemainingWork?: true;
       /** True if the machine got a rejected version during its upgrade, so that its turn ends as failed. */
       readonly isRejectedInstall?: true;
+      /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
+      readonly isDoubt?: true;
     }
   /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {

@@ -33,6 +33,8 @@ export interface SystemBaseline {
   readonly booted?: true;
   /** The units that had already failed. */
   readonly failedUnits?: readonly string[];
+  /** Its services and containers, as `serializeWorkload` writes them. */
+  readonly workloads?: readonly string[];
   /** The mount points of the file systems that `/etc/fstab` mounts at boot. */
   readonly mounts?: readonly string[];
   /** A host name that the machine could resolve. */

@@ -37,6 +37,7 @@ import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 import { describePlannedHook } from '../../model/run/hook.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { describeRunSchedule } from '../../model/run/run-schedule.ts';
+import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -73,6 +74,12 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       colourize('bold', stage),
       ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachinePlan), nameWidth, width),
     ]),
+    ...(plan.endedByRestart === undefined
+      ? []
+      : [
+          colourize('bold', endedWorkloadsLabel),
+          ...plan.endedByRestart.flatMap((ended) => wrapWithIndent('  ', formatEndedWorkloads(ended), width)),
+        ]),
     ...(plan.hooks === undefined
       ? []
       : [

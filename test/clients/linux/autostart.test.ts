@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  mountsExpectedAfterBootQuery,
-  systemdServiceByProcessQuery,
-  autostartContainersQuery,
-  getContainerServiceName,
-} from '../../../src/clients/linux/autostart.ts';
+import { mountsExpectedAfterBootQuery, systemdServiceByProcessQuery } from '../../../src/clients/linux/autostart.ts';
 import { dataFileSystemMountsQuery } from '../../../src/clients/linux/os-facts.ts';
 import { parsed } from '../command-results.ts';
+import { containerFactsQuery, getContainerServiceName } from '../../../src/clients/linux/containers.ts';
 
 test('finds the service of a process in every cgroup format', () => {
   const lines = [
@@ -21,7 +17,7 @@ test('finds the service of a process in every cgroup format', () => {
   const found = parsed(systemdServiceByProcessQuery, `${lines.join('\n')}\n`);
   assert.deepEqual(
     found.map(({ service }) => service),
-    [undefined, 'ssh.service', 'getty@tty1.service', undefined, undefined, undefined],
+    [undefined, 'ssh.service', 'getty@tty1.service', undefined, 'shop.service of user 1000', undefined],
   );
   assert.deepEqual(found[1], { pid: 612, parent: 1, service: 'ssh.service' });
 });
@@ -52,14 +48,36 @@ test('leaves out on-demand and per-login mounts', () => {
   assert.deepEqual(parsed(dataFileSystemMountsQuery, lines.join('\n')), ['/']);
 });
 
-test('reads restart policies as Docker and Podman print them', () => {
-  const text = '/immich 0 unless-stopped\n/job 0 no\nweb 0 always\n/retry 0 on-failure\nodd 0 \n';
-  assert.deepEqual(parsed(autostartContainersQuery('docker', ['immich']), text), ['immich', 'web']);
+test('reads restart policies, restart counts and health as Docker and Podman print them', () => {
+  const lines = [
+    '/immich 3 running "2026-12-31T20:00:00.123456789Z" unless-stopped immich:v2 {"Status":"running","Health":{"Status":"unhealthy"}}',
+    '/job 0 exited "2026-12-31T20:00:00Z" no busybox {"Status":"exited"}',
+    'web 250 restarting "2026-12-31T21:00:00+01:00" always nginx {}',
+    '/retry 0 running "2026-12-31T20:00:00Z" on-failure busybox {}',
+    'odd 0 created "0001-01-01T00:00:00Z"  busybox {}',
+  ];
+  assert.deepEqual(
+    parsed(containerFactsQuery('docker', ['immich']), lines.join('\n')).map((one) => [
+      one.name,
+      one.startMode,
+      one.state,
+      one.restarts,
+      one.startedAtMs,
+    ]),
+    [
+      ['immich', 'boot', 'unhealthy', 3, 1_798_747_200_123],
+      ['job', 'manual', 'stopped', 0, 1_798_747_200_000],
+      ['web', 'boot', 'restarting', 250, 1_798_747_200_000],
+      ['retry', 'manual', 'running', 0, 1_798_747_200_000],
+      ['odd', 'manual', 'stopped', 0, undefined],
+    ],
+  );
 });
 
-test('does not expect a container back that was already crashing again and again', () => {
-  const text = '/waited-for-its-database 3 always\n/crashing 250 always\n';
-  assert.deepEqual(parsed(autostartContainersQuery('docker', ['crashing']), text), ['waited-for-its-database']);
+test('tells a removed container from an engine that does not answer', () => {
+  const parse = (stderr: string) => containerFactsQuery('docker', ['web']).parse({ exitCode: 1, stdout: '\n', stderr, tookMs: 1 }, 'x');
+  assert.deepEqual(parse('Error response from daemon: No such container: web\n'), []);
+  assert.throws(() => parse('Cannot connect to the Docker daemon\n'), /Cannot connect/);
 });
 
 test('identifies a task by its service and any other container by its name', () => {

@@ -5,8 +5,6 @@ import { createLocalShell } from '../../../src/adapters/shell/local-shell.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import {
   dockerContainersQuery,
-  enabledServicesQuery,
-  filterEnabledServices,
   kernelPackagesQuery,
   listeningPortsQuery,
   dataFileSystemMountsQuery,
@@ -94,14 +92,9 @@ test('lists only data mounts', () => {
   assert.deepEqual(parsed(dataFileSystemMountsQuery, `${text.join('\n')}\n`), ['/', '/srv/with\\040blank']);
 });
 
-test('distinguishes services started at boot from on-demand services, sessions and proxroll units', () => {
-  const row = (name: string) => `${name} loaded active running Something with blanks\n`;
-  const text = ['user@0.service', 'polkit.service', 'nginx.service', 'getty@tty1.service', 'proxroll-upgrade-1.service'].map(row).join('');
-  const enabled = 'getty@.service enabled enabled\nnginx.service  enabled enabled\nssh.service enabled enabled\n';
-  assert.deepEqual(filterEnabledServices(parsed(runningServicesQuery, text), parsed(enabledServicesQuery, enabled)), [
-    'getty@tty1.service',
-    'nginx.service',
-  ]);
+test('lists the running services by name', () => {
+  const text = ['user@0.service', 'nginx.service'].map((name) => `${name} loaded active running Something with blanks\n`).join('');
+  assert.deepEqual(parsed(runningServicesQuery, text), ['nginx.service', 'user@0.service']);
 });
 
 test('finds kernel packages by their files, and none in a container', () => {

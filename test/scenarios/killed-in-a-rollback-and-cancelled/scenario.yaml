@@ -12,7 +12,7 @@ guests:
       update-command: { for: 2m, breaks: [ nginx.service ] }
 config: { guests: { patch: { 120: { name: shop, snapshot: true, update: update } } } }
 do:
-  - { when: +3s after guests/vm 120 (shop)/shut-down started, kill: agent }
+  - { when: +5s after guests/vm 120 (shop)/shut-down started, kill: agent }
   - { when: +2m after guests/vm 120 (shop)/shut-down started, person: abandons }
 expect:
   run: abandoned

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { suggestGuestAccessFix } from '../../../src/stages/os-patching/guest-access-advice.ts';
-import { diffMachineHealthAgainstBaseline } from '../../../src/stages/os-patching/verification/baseline-diff.ts';
 import {
   filterPackagesNeedingRestart,
   listMachineRestartReasons,
@@ -16,50 +15,6 @@ test('restarts only for packages that need it, and never restarts a container fo
   assert.equal(listMachineRestartReasons(set, [], 'qemu').length, 1);
   assert.equal(listMachineRestartReasons(packageSet('nginx'), [], 'qemu').length, 0);
   assert.match(listMachineRestartReasons(packageSet('nginx'), ['required by dbus'], 'lxc').join(), /^required by dbus$/);
-});
-
-test('reports missing items and unreadable lists, but not new items', () => {
-  const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
-  const nothing = { regressions: [], beyondRollback: [], notAutostarted: [] };
-  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
-  const lasting = ['failed b.service'];
-  assert.deepEqual(
-    diffMachineHealthAgainstBaseline(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }),
-    {
-      ...nothing,
-      regressions: ['service b.service is not running', 'b.service has failed'],
-    },
-  );
-  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
-  assert.deepEqual(diffMachineHealthAgainstBaseline(before, { services: before.services, failed: before.failed }), {
-    ...nothing,
-    beyondRollback: ['the list of ports can no longer be read'],
-  });
-});
-
-test('does not count an item that was started by hand as a regression', () => {
-  const before = {
-    ports: ['0.0.0.0:8080'],
-    mounts: ['/mnt/usb'],
-    containers: ['job'],
-    disks: ['sda calls itself healthy'],
-    failed: [],
-    lasting: [],
-  };
-  const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
-  const { regressions, beyondRollback, notAutostarted } = diffMachineHealthAgainstBaseline(before, now, {
-    disks: (name) => `not so: ${name}`,
-  });
-  assert.deepEqual(regressions, []);
-  assert.deepEqual(beyondRollback, ['not so: sda calls itself healthy']);
-  assert.deepEqual(notAutostarted, [
-    'port 0.0.0.0:8080 is no longer open',
-    '/mnt/usb is no longer mounted',
-    'container job is not running',
-    'fwupd-refresh.service has failed',
-  ]);
-  const { lasting: _, ...ofEarlierRelease } = before;
-  assert.deepEqual(diffMachineHealthAgainstBaseline(ofEarlierRelease, now).regressions, []);
 });
 
 test('needs a restart for packages installed since boot, except for a kernel in a container', () => {

@@ -1,7 +1,7 @@
 /** These queries work on systems without systemd, such as Alpine Linux with OpenRC and BusyBox. */
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
-import { directoriesWrittenByPackages, type ListeningPort } from '../../../clients/linux/os-facts.ts';
+import { directoriesWrittenByPackages, firstEphemeralPort, type ListeningPort } from '../../../clients/linux/os-facts.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -10,28 +10,6 @@ import {
   createUnparsableOutputError,
   type Query,
 } from '../../../clients/core/query.ts';
-
-/** OpenRC keeps a symlink for each running service. Source: `man rc-status`, and RC_SVCDIR in OpenRC. */
-export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/run/openrc/started'),
-  (text, source) => {
-    const names = nonEmptyLines(text);
-    const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (invalid !== undefined) throw createUnparsableOutputError(source, 'a service', invalid);
-    return [...names].sort();
-  },
-);
-
-/** Each service that starts at boot has a symlink in the folder of its runlevel. Source: `man rc-update`. */
-export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/etc/runlevels/sysinit', '/etc/runlevels/boot', '/etc/runlevels/default'),
-  (text, source) => {
-    const names = nonEmptyLines(text).filter((line) => !line.endsWith(':'));
-    const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (invalid !== undefined || names.length === 0) throw createUnparsableOutputError(source, 'a service', invalid);
-    return names;
-  },
-);
 
 /** Lists listening TCP ports with `netstat`, for systems without `ss`. The result has no program names. Source: BusyBox 1.35. */
 export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
@@ -44,7 +22,8 @@ export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
       const [socket] = matchOutputOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
       return socket;
     });
-    return [...new Set(sockets)].sort().map((socket) => ({ place: socket }));
+    const fixed = sockets.filter((socket) => Number(socket.split(':').at(-1)) < firstEphemeralPort);
+    return [...new Set(fixed)].sort().map((socket) => ({ place: socket }));
   },
 );
 

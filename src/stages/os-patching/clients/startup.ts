@@ -1,6 +1,7 @@
 /** Reads what a machine is still starting, and what its services have logged. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
 import { createUnparsableOutputError, matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../../../clients/core/query.ts';
+import { parseUserServiceName } from '../../../model/health/workload.ts';
 
 export interface StartJob {
   readonly service: string;
@@ -35,8 +36,10 @@ export const openrcStartupQuery: Query<Startup> = textQuery(
 );
 
 /** Returns a unit's last lines of any priority, because systemd logs whatever a service prints as `info`. */
-export function serviceLogQuery(unit: string): Query<string> {
-  return textQuery(readOnlyCommand(commandTimeoutsMs.systemd, 'journalctl', `--unit=${unit}`, '--no-pager', '--lines=50'), (text) => text);
+export function serviceLogQuery(name: string): Query<string> {
+  const { unit, uid } = parseUserServiceName(name);
+  const match = uid === undefined ? [`--unit=${unit}`] : [`_SYSTEMD_USER_UNIT=${unit}`, `_UID=${uid}`];
+  return textQuery(readOnlyCommand(commandTimeoutsMs.systemd, 'journalctl', ...match, '--no-pager', '--lines=50'), (text) => text);
 }
 
 /** Returns the end of the system log on a machine without a journal. */

@@ -151,6 +151,10 @@ function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunCont
   return config?.known === true ? config.value.snapshots?.filter(isProxrollSnapshot).at(-1) : undefined;
 }
 
+export function describeDiscardedWrites(step: MachineStep, context: RunContext): string {
+  return `everything written since${formatSnapshotTime(step, getRunSnapshotName(context.state().run), context)} was discarded`;
+}
+
 function formatSnapshotTime(step: MachineStep, name: string, context: RunContext): string {
   const atMs = name === getRunSnapshotName(context.state().run) ? getSnapshotTimeMs(step, context) : undefined;
   return atMs === undefined ? '' : ` ${formatUtcMinute(atMs)}`;

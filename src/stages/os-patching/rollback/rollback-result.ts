@@ -11,6 +11,8 @@ import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import type { FailureConclusion } from '../../../engine/runtime.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
+import { describeDiscardedWrites } from './rollback-facts.ts';
+import { findDoubt } from '../../../engine/machines/remaining-work.ts';
 
 const guestIsDown: readonly string[] = ['the guest does not start or answer'];
 
@@ -38,12 +40,13 @@ export async function concludeGuestFailure(
   const worksAgain = code === undefined || isStepOfKind(last, 'drop-snapshot');
   if (worksAgain || !isRolledBackToSnapshot(last, context.state())) {
     await rejectVersionsOfFailedUpgrade(last, context, !worksAgain);
-    return { notes: [] };
+    return { notes: findDoubt(last.node, context.state()) === undefined ? [] : [describeDiscardedWrites(last, context)] };
   }
   const remaining = listObservedDamage(last, code, context);
   const isUpdateBlamed = !isDamageUnchanged('damage' in rollback ? rollback.damage : [], remaining);
   if (isUpdateBlamed) await rejectVersionsOfFailedUpgrade(last, context);
   const notes = [
+    describeDiscardedWrites(last, context),
     `its log from before the rollback is ${formatRunFileLocation(context.state(), buildMachineLogFileName('journal', last.node))}`,
     ...(isUpdateBlamed ? [] : ['the damage is the same without the update, so the update was not the cause, and nothing was rejected']),
   ];

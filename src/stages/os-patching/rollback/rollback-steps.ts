@@ -13,7 +13,7 @@ import { saveGuestLogs } from './save-logs.ts';
 import type { MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
 import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../steps/guest-jobs.ts';
-import { decideGuestRollback, assertRollbackAllowed } from './rollback-facts.ts';
+import { decideGuestRollback, assertRollbackAllowed, describeDiscardedWrites } from './rollback-facts.ts';
 import { getRollbackSnapshotName, isGuestUnderHa } from './snapshot-steps.ts';
 import { closeRefusedRollback, getRollbackProgress, recordUnfinishedRollback, recoverUnfinishedRollback } from './snapshot-repair.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
@@ -71,7 +71,7 @@ export function planGuestRollback(
       buildStep('prove', 'checking that all services are back'),
       drop,
     ],
-    undone: `the guest was rolled back to its snapshot and works again; next: see ${formatRunFileLocation(context.state(), logFile)}`,
+    undone: `the guest was rolled back to its snapshot and works again; ${describeDiscardedWrites(step, context)}; next: see ${formatRunFileLocation(context.state(), logFile)}`,
   };
 }
 

@@ -1,7 +1,7 @@
 /** Saves the logs that explain a guest's failure, because the rollback erases them. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueries, runQueryList } from '../../../clients/core/query.ts';
-import { journalWarningsQuery, runningServicesQuery } from '../../../clients/linux/os-facts.ts';
+import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { serviceLogQuery, syslogTailQuery } from '../clients/startup.ts';
 import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
@@ -11,6 +11,8 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { getRecordedLists, type MachineHealthBaseline } from '../verification/recorded-baseline.ts';
+import { compareHealth } from '../verification/compare-health.ts';
+import { observeMachine } from '../verification/observe-machine.ts';
 
 const maxUnits = 20;
 
@@ -26,17 +28,23 @@ export async function saveGuestLogs(step: MachineStep, context: RunContext): Pro
   }
 }
 
-async function readFailureLogs(hostShell: HostShell, { services = [], failed: failedBefore = [] }: MachineHealthBaseline): Promise<string> {
-  const { warnings, running, failed, syslog } = await runQueries(hostShell, {
+async function readFailureLogs(hostShell: HostShell, baseline: MachineHealthBaseline): Promise<string> {
+  const { warnings, failed, syslog } = await runQueries(hostShell, {
     warnings: journalWarningsQuery,
-    running: runningServicesQuery,
     failed: failedUnitsQuery,
     syslog: syslogTailQuery,
   });
   if (!warnings.known) return unwrapQueryResultOrThrow(syslog.known ? syslog : warnings);
   // proxroll's own jobs have their own logs, in which the arguments of configured commands are masked.
-  const newlyFailed = valueOrDefault(failed, []).filter((unit) => !failedBefore.includes(unit) && !unit.startsWith('proxroll'));
-  const missing = services.filter((unit) => !running.known || !running.value.includes(unit));
+  const newlyFailed = valueOrDefault(failed, []).filter(
+    (unit) => baseline['failed']?.includes(unit) !== true && !unit.startsWith('proxroll'),
+  );
+  const { workloads } = compareHealth(baseline, await observeMachine(hostShell, baseline));
+  const missing = workloads
+    .filter(
+      ({ before, subject, finding }) => finding !== undefined || (subject.restarts > 0 && subject.startedAtMs !== before?.startedAtMs),
+    )
+    .flatMap(({ subject }) => (subject.kind === 'service' ? subject.name : []));
   const units = [...new Set([...newlyFailed, ...missing])].slice(0, maxUnits);
   if (units.length === 0) return warnings.value;
   const logs = await runQueryList(hostShell, units.map(serviceLogQuery));

@@ -18,7 +18,7 @@ import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { createMachineStep, createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
-import { hasUpdateCommandFailed } from '../../../engine/machines/remaining-work.ts';
+import { findDoubt, hasUpdateCommandFailed } from '../../../engine/machines/remaining-work.ts';
 import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { defineGuestJobStep, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
@@ -153,14 +153,16 @@ export const deleteSnapshotHandler = defineGuestJobStep(
   },
 );
 
-/** A failed `update` command may have done damage that no check sees, so the administrator decides whether to roll back. */
+/** After a doubtful verification or a failed `update` command, there may be damage that no check sees, so the administrator decides whether to roll back. */
 function isSnapshotStillNeeded(step: MachineStep, context: RunContext): boolean {
+  if (findDoubt(step.node, context.state()) !== undefined) return true;
   return hasUpdateCommandFailed(step, context.state()) && !hasMachineUndoStarted(step.node, context);
 }
 
 async function describeKeptSnapshot({ node }: MachineStep, context: RunContext): Promise<string> {
   const replaced = (await CopyTracker.open(node, context)).listSurplus().at(-1);
-  return `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because the update command failed`;
+  const reason = findDoubt(node, context.state()) === undefined ? 'the update command failed' : 'the guest may not work';
+  return `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because ${reason}`;
 }
 
 /** @throws PauseError if the guest's earlier snapshots still cannot be deleted. */

@@ -4,37 +4,28 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { assessMachineDowntime } from '../../../gates/disruption.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getMachinePatchSteps } from '../../../engine/machines/turn-steps.ts';
-import {
-  getConfiguredServiceChecks,
-  readAlternativeDnsServers,
-  isDnsServer,
-  listEditedChecks,
-  omitEditedChecks,
-} from './service-probes.ts';
+import { getConfiguredServiceChecks, readAlternativeDnsServers, isDnsServer } from './service-probes.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
-import { type StageSpecificHealthChecks, readBaseline, readCurrentHealth, readStartup } from './read-baseline.ts';
-import { getRecordedLists, parseServedResources, type MachineHealthBaseline } from './recorded-baseline.ts';
-import { findServedResourceRegressions } from '../../../engine/safety/served-resources.ts';
-import { judgeNameResolution } from '../../../engine/safety/system-health.ts';
-import {
-  type MachineHealthBaselineDifference,
-  describeFailedUnit,
-  describeMissingService,
-  diffMachineHealthAgainstBaseline,
-} from './baseline-diff.ts';
+import { type StageSpecificHealthChecks, noExtraChecks, readBaseline, readHealth } from './read-baseline.ts';
+import { getRecordedLists, type MachineHealthBaseline } from './recorded-baseline.ts';
+import { listHealthProblems } from './compare-health.ts';
 import { warnOfEarlierDamage } from './earlier-damage.ts';
-import { advanceSettling, stableForMs } from './settling.ts';
+import { observeStartup } from './observe-machine.ts';
+import { stableForMs } from './settling.ts';
+import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from './verdict.ts';
+import { mayOfferSameService } from '../../../gates/machine-health/ports.ts';
+import { listTurnSteps } from '../../../engine/machines/turn-progress.ts';
+import { findDoubt } from '../../../engine/machines/remaining-work.ts';
+import { formatDoubtAdvice } from '../../../model/records/open-problems.ts';
 import { getVerificationProgress } from './progress.ts';
 import { waitForGuestLockInProbe } from '../steps/guest-lock.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
-
-const noExtraChecks: StageSpecificHealthChecks = { read: () => Promise.resolve({}), missing: {} };
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -43,7 +34,7 @@ export function createHealthComparisonStepHandlers(
   return {
     look: createRecordBaselineHandler(extra),
     precheck: compareWithBaseline(extra, finishTurnNow),
-    prove: compareWithBaseline(extra, failTurn),
+    prove: compareWithBaseline(extra, concludeTurn),
   };
 }
 
@@ -101,13 +92,23 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
     },
   );
 
-/** A callback that decides what to do when a machine is less healthy after patching than it was before. */
-type OnDifference = (step: MachineStep, difference: MachineHealthBaselineDifference, context: RunContext) => Promise<StepProbeResult>;
+/** Decides what happens to a machine that is broken or doubtful. */
+type OnDifference = (step: MachineStep, verdict: HealthVerdict, context: RunContext) => Promise<StepProbeResult>;
 
-const failTurn: OnDifference = (step, difference, context) => {
-  const code = difference.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
-  const reason = describeRegression(step, describeDamage(difference));
-  if (getVerificationProgress(step, context).settling?.endedBy !== 'deadline') return Promise.reject(new PauseError(code, reason));
+const concludeTurn: OnDifference = (step, verdict, context) =>
+  (verdict.result === 'doubtful' ? recordDoubt : failTurn)(step, verdict, context);
+
+const recordDoubt: OnDifference = async ({ node, guest }, { evidence }, context) => {
+  const headline = `it may not work as it did before: ${evidence.join('; ')}`;
+  if (findDoubt(node, context.state()) === undefined)
+    await context.record({ type: 'warned', subject: node, headline, advice: formatDoubtAdvice(`${guest?.vmid ?? node}`), isDoubt: true });
+  return { yes: true, detail: 'doubtful' };
+};
+
+const failTurn: OnDifference = (step, verdict, context) => {
+  const code = verdict.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
+  const reason = describeRegression(step, verdict.evidence.join('; '));
+  if (verdict.settling.endedBy !== 'deadline') return Promise.reject(new PauseError(code, reason));
   const evidence = `${reason.evidence}; it was still starting after ${context.runtime.config.deadlines.rejoin} min`;
   const advice = `if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}`;
   return Promise.reject(new PauseError(code, { ...reason, evidence, advice }));
@@ -117,49 +118,10 @@ const failTurn: OnDifference = (step, difference, context) => {
  * Handles a guest that is unhealthy after its upgrade and whose restart was postponed until its node reboots. A restart may repair the
  * guest, so the guest's remaining steps, including the restart, run immediately.
  */
-const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
+const finishTurnNow: OnDifference = async ({ node }, { evidence }, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachinePatchSteps(node, context.state()).rest });
-  return { yes: true, detail: `${describeDamage(difference)}, so the guest is restarted now instead of when its node reboots` };
+  return { yes: true, detail: `${evidence.join('; ')}, so the guest is restarted now instead of when its node reboots` };
 };
-
-function describeDamage({ regressions: worse, beyondRollback: notUndone }: MachineHealthBaselineDifference): string {
-  return [...worse, ...notUndone].join('; ');
-}
-
-/**
- * Lost name resolution never justifies a rollback, because a container gets its name servers from its node at each start. Nor does a storage
- * that only some nodes have lost, or a check that was edited or removed during the run.
- */
-async function readDifference(
-  step: MachineStep,
-  before: MachineHealthBaseline,
-  extra: StageSpecificHealthChecks,
-  context: RunContext,
-): Promise<{ readonly current: MachineHealthBaseline; readonly difference: MachineHealthBaselineDifference }> {
-  const [resolvedName] = before['resolves'] ?? [];
-  const [{ current, ...lookup }, lost] = await Promise.all([
-    readCurrentHealth(step, resolvedName, context, extra),
-    findServedResourceRegressions(parseServedResources(before), context),
-  ]);
-  const { regressions, beyondRollback, notAutostarted } = diffMachineHealthAgainstBaseline(
-    omitEditedChecks(before, step, context),
-    current,
-    extra.missing,
-  );
-  const edited = listEditedChecks(step, context).filter((name) => current['answers']?.includes(name) !== true);
-  const listLost = (isServerFault: boolean) => lost.filter((entry) => entry.isServerFault === isServerFault).map(({ text }) => text);
-  const difference = {
-    regressions: [...regressions, ...listLost(true)],
-    beyondRollback: [
-      ...beyondRollback,
-      ...edited.map((name) => `${name} does not respond`),
-      ...listLost(false),
-      ...(await judgeNameResolution(resolvedName, lookup, false, context)),
-    ],
-    notAutostarted,
-  };
-  return { current, difference };
-}
 
 const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnDifference) =>
   defineMachineStep(
@@ -167,7 +129,7 @@ const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnD
       deadlineKeys: ['rejoin'],
       attempts: 'other',
       awaited: 'all services to come back',
-      usuallyS: 15,
+      usuallyS: 45,
       work: 'waiting for healthy nodes',
     },
     {
@@ -187,7 +149,7 @@ const compareWithBaseline = (extra: StageSpecificHealthChecks, onDifference: OnD
   );
 
 /** Keeps the executor's timeout behind the verdict, so that a service that starts at the last moment is still seen to stay up. */
-const verdictMarginMs = 3 * stableForMs;
+const verdictMarginMs = maxOvertimeMs + 3 * stableForMs;
 
 async function probeHealth(
   step: MachineStep,
@@ -197,35 +159,46 @@ async function probeHealth(
 ): Promise<StepProbeResult> {
   const { ports, config } = context.runtime;
   const progress = getVerificationProgress(step, context);
-  const stored = getRecordedLists(step, context);
-  const before = extra.upgradeStored?.(stored) ?? stored;
-  const { current, difference } = await readDifference(step, before, extra, context);
-  const damage = describeDamage(difference);
-  const missingServices = (before['services'] ?? []).filter((name) => current['services']?.includes(name) === false);
-  // A service that keeps crashing is only sometimes listed as failed, so it counts once, as missing.
-  const regressions = difference.regressions.filter((text) => !missingServices.map(describeFailedUnit).includes(text));
-  if (regressions.length > 0 || progress.regressions === undefined) progress.regressions = regressions;
-  const startup = damage === '' ? { isBooting: false, jobs: [] } : await readStartup(step, context);
+  const { observation, comparison } = await readHealth(step, getRecordedLists(step, context), 'turn', context, extra);
+  const isQuiet = listHealthProblems(comparison).length === 0 && (progress.verdict?.evidence.length ?? 0) === 0;
+  const startup = isQuiet ? { isBooting: false, jobs: [] } : await observeStartup(getHostShell(context, step.node));
   const atMs = ports.clock.elapsed() - progress.beganMs - progress.lockedMs;
-  const failedServices = missingServices.filter((name) => current['failed']?.includes(name) === true);
-  const urgency = { hasFailedService: failedServices.length > 0, isLastChance: isLastChanceForRollback(step, context) };
-  const sample = { atMs, damage, missingServices, startup, ...urgency };
-  progress.settling = advanceSettling(progress.settling, sample, minutesToMs(config.deadlines.rejoin));
-  // What has not had its full time is no evidence against the update.
-  if (progress.settling.endedBy === 'failed-service') progress.regressions = failedServices.map(describeMissingService);
+  const poll = { atMs, comparison, startup, isLastChance: isLastChanceForRollback(step, context) };
+  const verdict = (progress.verdict = advanceVerdict(progress.verdict, poll, minutesToMs(config.deadlines.rejoin)));
+  if (verdict.regressions.length > 0 || progress.regressions === undefined) progress.regressions = verdict.regressions;
+  const evidence = verdict.evidence.join('; ') || 'all services are back; checking that they stay up';
   const alsoMs = progress.lockedMs + verdictMarginMs;
-  switch (progress.settling.verdict) {
+  switch (verdict.result) {
     case 'starting':
-      return { yes: false, evidence: `it is still starting: ${damage}`, alsoMs };
+      return { yes: false, evidence: `it is still starting: ${evidence}`, alsoMs };
     case 'watching':
-      return { yes: false, evidence: damage === '' ? 'all services are back; checking that they stay up' : damage, alsoMs };
+      return { yes: false, evidence, alsoMs };
+    case 'up':
+      admitNextRestart(step, context);
+      return { yes: false, evidence, alsoMs, afterMs: watchPollMs };
+    case 'doubtful':
+      await warnOfNotAutostarted(step, comparison.notAutostarted, context);
+      return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, verdict, context);
     case 'broken':
-      return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, difference, context);
+      return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, verdict, context);
     case 'healthy':
-      await warnOfNotAutostarted(step, difference.notAutostarted, context);
-      await warnOfEarlierDamage(step, current, context);
+      await warnOfEarlierDamage(step, observation, context);
+      await warnOfNotAutostarted(step, comparison.notAutostarted, context);
       return { yes: true };
   }
+}
+
+/** Restart counts show what has happened between two polls, so a machine that is up needs fewer of them. */
+const watchPollMs = 5000;
+
+/** A backup or file server is back in service only after later steps, so only an ordinary guest admits the next restart early. */
+function admitNextRestart(step: MachineStep, context: RunContext): void {
+  if (getStepStageName(step) !== 'guests') return;
+  const listPorts = (machine: string): readonly string[] =>
+    listTurnSteps(machine, context.state())
+      .slice(0, 1)
+      .flatMap((first) => getRecordedLists(first, context)['ports'] ?? []);
+  context.perRun.restartQueue?.markBackInService(step.node, (other) => mayOfferSameService(listPorts(step.node), listPorts(other)));
 }
 
 /** A backup may freeze or stop its guest, so what is missing during a lock proves nothing. Returns `undefined` if there is no lock. */
@@ -234,7 +207,7 @@ async function restartVerificationAfterLock(step: MachineStep, context: RunConte
   if (waitedMs === 0) return undefined;
   const progress = getVerificationProgress(step, context);
   progress.lockedMs += waitedMs;
-  progress.settling = undefined;
+  progress.verdict = undefined;
   return { yes: false, evidence: 'the guest was locked, and is checked again', alsoMs: progress.lockedMs + verdictMarginMs };
 }
 

@@ -2,20 +2,22 @@
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { readRun } from '../../../engine/journal/stored-runs.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { findProblem } from '../../../model/records/machine-record.ts';
-import { diffMachineHealthAgainstBaseline } from './baseline-diff.ts';
+import { compareHealth } from './compare-health.ts';
+import { observeMachine, type MachineObservation } from './observe-machine.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
 import { omitEditedChecks } from './service-probes.ts';
 
-export async function warnOfEarlierDamage(step: MachineStep, current: MachineHealthBaseline, context: RunContext): Promise<void> {
+export async function warnOfEarlierDamage(step: MachineStep, { lists }: MachineObservation, context: RunContext): Promise<void> {
   const { run } = findProblem(await readRecordBeforeRun(step.node, context), 'damage') ?? {};
   const stored = run === undefined ? undefined : await readRun(context.runtime.ports.store, run);
   if (stored?.readable !== true) return;
   const baseline = (getStepRecoveryData(stored.state, getSiblingStepId(step, 'look')) ?? {}) as MachineHealthBaseline;
-  const { regressions } = diffMachineHealthAgainstBaseline(omitEditedChecks(baseline, step, context), current);
+  const { workloads } = await observeMachine(getHostShell(context, step.node), baseline);
+  const { regressions } = compareHealth(omitEditedChecks(baseline, step, context), { lists, workloads });
   if (regressions.length === 0) return;
   const headline = `it has not recovered from its failed update in run ${stored.run}: ${regressions.join('; ')}`;
   if (context.state().warnings.some((warning) => warning.subject === step.node && warning.headline === headline)) return;

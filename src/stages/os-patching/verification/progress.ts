@@ -2,13 +2,13 @@
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getStepStartMs } from '../steps/guest-jobs.ts';
-import type { Settling } from './settling.ts';
+import type { HealthVerdict } from './verdict.ts';
 
 interface VerificationProgress {
   readonly beganMs: number;
   /** The time spent waiting for the guest's lock, which does not count towards the deadline. */
   lockedMs: number;
-  settling: Settling | undefined;
+  verdict: HealthVerdict | undefined;
   /** The last damage that was seen. It is missing until the machine has answered. */
   regressions?: readonly string[];
 }
@@ -23,7 +23,7 @@ export function getVerificationProgress(step: MachineStep, context: RunContext):
   const all = (context.perRun.verifications ??= new Map<string, VerificationProgress>());
   // The verification after a rollback has the same id, but a later start.
   const key = `${step.id} ${getStepStartMs(step, context)}`;
-  const progress = all.get(key) ?? { beganMs: context.runtime.ports.clock.elapsed(), lockedMs: 0, settling: undefined };
+  const progress = all.get(key) ?? { beganMs: context.runtime.ports.clock.elapsed(), lockedMs: 0, verdict: undefined };
   all.set(key, progress);
   return progress;
 }

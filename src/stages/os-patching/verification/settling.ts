@@ -1,4 +1,4 @@
-/** Decides when a patched machine has been watched for long enough to call it healthy or broken. Slow is not broken. */
+/** Decides when a patched machine has had enough time to bring back what is missing. Slow is not broken. */
 import type { StartJob, Startup } from '../clients/startup.ts';
 
 export interface HealthSample {
@@ -8,6 +8,8 @@ export interface HealthSample {
   readonly damage: string;
   readonly missingServices: readonly string[];
   readonly startup: Startup;
+  /** True if one of the missing services is on its first retry, which has no start job during its delay. */
+  readonly isRetrying?: boolean;
   /** True if one of the missing services has failed. No wait for the others repairs that. */
   readonly hasFailedService?: boolean;
   /** True if more waiting would make the snapshot too old for a rollback. */
@@ -38,7 +40,10 @@ export function advanceSettling(last: Settling | undefined, sample: HealthSample
   const firstJobs = [...known, ...startup.jobs.filter((job) => !known.some(({ service }) => service === job.service))];
   const starting = startup.jobs.filter((job) => firstJobs.some(({ service, id }) => service === job.service && id === job.id));
   // Any service may be the one that opens a port or starts a container.
-  const isStarting = startup.isBooting || starting.some(({ service }) => missingServices.length === 0 || missingServices.includes(service));
+  const isStarting =
+    startup.isBooting ||
+    sample.isRetrying === true ||
+    starting.some(({ service }) => missingServices.length === 0 || missingServices.includes(service));
   const sinceMs = last?.damage !== damage || (isStarting && damage !== '') ? atMs : last.sinceMs;
   const decide = (): Settling['verdict'] => {
     if (damage === '') return atMs - sinceMs >= stableForMs ? 'healthy' : 'watching';

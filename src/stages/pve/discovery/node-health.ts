@@ -27,10 +27,12 @@ import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
 import { readBootFindings } from './boot-history.ts';
 import { readResourceFiles } from './changed-guests.ts';
 import { tryQueries } from './try-read.ts';
+import { restartingUnitsQuery } from '../clients/restarting-units.ts';
 
 export const nodeHealthQueries = {
   services: pveServiceStatesQuery,
   failedUnits: failedUnitsQuery,
+  restartingUnits: restartingUnitsQuery,
   zfs: zpoolStatusQuery,
   zfsPools: zpoolNamesQuery,
   links: activeInterfaceNamesQuery,

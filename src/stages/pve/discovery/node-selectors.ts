@@ -8,6 +8,7 @@ import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-
 import { listRunningCephDaemons, type PresentCephFacts } from '../../../model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { buildStorageBaseline } from './storage-redundancy.ts';
+import { maxCrashIntervalMs } from '../../../gates/machine-health/steadiness.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
 export function buildNodeHealthBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
@@ -28,6 +29,9 @@ export function buildNodeHealthBaseline(name: string, cluster: ClusterState): No
           .map((row) => row.storage)
           .sort()
       : [],
+    ...(facts.restartingUnits?.known === true
+      ? { restartingUnits: facts.restartingUnits.value.flatMap((unit) => (unit.upMs < maxCrashIntervalMs ? unit.name : [])) }
+      : {}),
     ...(facts.kernel.known ? { kernel: facts.kernel.value.running } : {}),
     ...(facts.pveVersion.known ? { pveVersion: facts.pveVersion.value } : {}),
     ...(facts.links.known ? { links: filterConfiguredInterfaces(facts.links.value, facts.configuredLinks) } : {}),

@@ -92,6 +92,7 @@ import { readKernelPinAge } from './kernel-pin-age.ts';
 import type { KernelWaits } from './kernel-waits.ts';
 import { getNodeSettings } from '../../../config/node-settings.ts';
 import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
+import { restartingUnitsQuery } from '../clients/restarting-units.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -143,6 +144,7 @@ async function observeFacts(
     memory: hostMemoryQuery,
     cpuModel: cpuModelQuery,
     failedUnits: failedUnitsQuery,
+    restartingUnits: restartingUnitsQuery,
     services: pveServiceStatesQuery,
     links: activeInterfaceNamesQuery,
     configuredLinks: configuredInterfaceNamesQuery,

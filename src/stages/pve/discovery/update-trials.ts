@@ -31,6 +31,7 @@ const namesSchema = z.array(z.string()).readonly();
 export const baselineSchema = z.object({
   bootId: z.string(),
   failedUnits: namesSchema,
+  restartingUnits: namesSchema.exactOptional(),
   activeServices: namesSchema,
   storages: namesSchema,
   zfsPools: namesSchema.exactOptional(),

@@ -1,54 +1,167 @@
+/** What a baseline expects to come back by itself, from the answers of a machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listAutostartedItems, listFailedEnabledUnits, type BootAutostartInventory } from '../../../../src/clients/linux/autostart.ts';
+import type { HostShell } from '../../../../src/clients/core/command.ts';
+import { UnreadableStateError } from '../../../../src/engine/steps/transient-errors.ts';
+import type { CommandResult, ShellCommand } from '../../../../src/ports/shell.ts';
+import { compareHealth } from '../../../../src/stages/os-patching/verification/compare-health.ts';
+import { observeBaseline, observeMachine } from '../../../../src/stages/os-patching/verification/observe-machine.ts';
 
-const nothing: BootAutostartInventory = {
-  enabled: ['nginx.service', 'ssh.service', 'docker.service', 'cron.service', 'unifi.service'],
-  listeners: [],
-  owners: [],
-  mounts: [],
-  mountedAtBoot: [],
-  containers: [],
-  restarted: [],
-  isSwarmAlone: false,
-};
+/** Maps a part of a command line to its output, or to its exit code. Any other program is not installed. */
+type Answers = Readonly<Record<string, string | number>>;
 
-const ports: readonly (readonly [whose: string, owner: BootAutostartInventory['owners'][number], comesBack: boolean])[] = [
-  ['a service', { pid: 7, parent: 1, service: 'nginx.service' }, true],
-  ['the child of a service', { pid: 7, parent: 6, service: 'unifi.service' }, true],
-  ['a socket of systemd', { pid: 1, parent: 0 }, true],
-  ['the ssh server', { pid: 7, parent: 1, service: 'ssh.service' }, true],
-  ["somebody's ssh session where there is no logind", { pid: 7, parent: 6, service: 'ssh.service' }, false],
-  ['a container, held by the proxy of Docker', { pid: 7, parent: 6, service: 'docker.service' }, false],
-  ['a job of cron', { pid: 7, parent: 6, service: 'cron.service' }, false],
-  ['a login', { pid: 7, parent: 6 }, false],
-  ['a service that was started by hand', { pid: 7, parent: 1, service: 'shop.service' }, false],
+function unit(id: string, fields = 'WantedBy=multi-user.target UnitFileState=enabled'): string {
+  return `Id=${id} Description=${id} LoadState=loaded ActiveState=active SubState=running ${fields}`.replaceAll(' ', '\n');
+}
+
+const usualUnits = [
+  ...['nginx', 'ssh', 'docker', 'cron', 'unifi'].map((name) => unit(`${name}.service`)),
+  unit('shop.service', 'UnitFileState=disabled'),
 ];
-for (const [whose, owner, comesBack] of ports)
-  test(`the port of ${whose} ${comesBack ? 'is' : 'is not'} expected back after a restart`, () => {
-    const listeners = [{ place: '0.0.0.0:80', program: 'x', pids: [owner.pid] }];
-    assert.deepEqual(listAutostartedItems({ ...nothing, listeners, owners: [owner] }), comesBack ? ['ports 0.0.0.0:80'] : []);
+
+function connect(answers: Answers): HostShell {
+  const all = Object.entries({
+    boot_id: `0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f9\n1 (systemd) S${' 7'.repeat(20)}\n`,
+    'self/mounts': '/dev/sda1 / ext4 rw 0 0\n',
+    'systemctl show': usualUnits.join('\n\n'),
+    'list-units': '',
+    'is-system-running': 'running\n',
+    'date +%s': '1798747200\n',
+    ...answers,
+  });
+  const answer = ({ argv }: ShellCommand): CommandResult => {
+    const [, found = 127] = all.find(([part]) => argv.join(' ').includes(part)) ?? [];
+    const stderr = found === 127 ? 'No such file or directory' : 'Connection timed out';
+    return typeof found === 'number'
+      ? { exitCode: found, stdout: '', stderr, tookMs: 1 }
+      : { exitCode: 0, stdout: found, stderr: '', tookMs: 1 };
+  };
+  return {
+    host: { name: 'shop', own: false },
+    shell: {
+      run: (_host, command) => Promise.resolve(answer(command)),
+      runAll: (_host, commands) => Promise.resolve(commands.map(answer)),
+      disconnect: () => Promise.resolve(),
+    },
+  };
+}
+
+const listen = (pid: string): string => `LISTEN 0 128 0.0.0.0:80 0.0.0.0:* users:(("x",pid=${pid},fd=6))\n`;
+
+for (const [whose, process, comesBack] of [
+  ['a service', '7 1 0::/system.slice/nginx.service', true],
+  ['the child of a service', '7 6 0::/system.slice/unifi.service', true],
+  ['a socket of systemd', '1 0 0::/init.scope', true],
+  ['the ssh server', '7 1 0::/system.slice/ssh.service', true],
+  ["somebody's ssh session where there is no logind", '7 6 0::/system.slice/ssh.service', false],
+  ['a container, held by the proxy of Docker', '7 6 0::/system.slice/docker.service', false],
+  ['a job of cron', '7 6 0::/system.slice/cron.service', false],
+  ['a login', '7 6 0::/user.slice/user-0.slice/session-3.scope', false],
+  ['a service that was started by hand', '7 1 0::/system.slice/shop.service', false],
+] as const)
+  test(`the port of ${whose} ${comesBack ? 'is' : 'is not'} expected back after a restart`, async () => {
+    const { lasting } = await observeBaseline(connect({ 'ss -H': listen(process.slice(0, 1)), 'ps -e': process }));
+    assert.deepEqual(lasting, [...(comesBack ? ['ports 0.0.0.0:80'] : []), 'mounts /']);
   });
 
-test('expects fstab mounts, the root and containers with a restart policy to come back', () => {
-  const own = {
-    ...nothing,
-    mounts: ['/', '/mnt/usb', '/srv'],
-    mountedAtBoot: ['/srv', '/home'],
-    containers: ['a', 'job'],
-    restarted: ['a'],
+test('doubts a machine without ps whose port has closed', async () => {
+  const baseline = await observeBaseline(connect({ 'ss -H': listen('7') }));
+  const { regressions, doubts } = compareHealth(baseline, await observeMachine(connect({ 'ss -H': '' }), baseline));
+  assert.deepEqual([regressions, doubts], [[], ['port 0.0.0.0:80 (x) is no longer open']]);
+});
+
+function runContainers(...containers: readonly (readonly [name: string, policy: string, restarts?: number])[]): Answers {
+  return {
+    'docker ps': containers.map(([name]) => name).join('\n'),
+    'docker inspect': containers
+      .map(([name, policy, restarts = 0]) => `/${name} ${restarts} running "2026-12-31T19:58:30Z" ${policy} x {}`)
+      .join('\n'),
   };
-  assert.deepEqual(listAutostartedItems(own), ['mounts /', 'mounts /srv', 'containers a']);
+}
+
+test('expects fstab mounts, the root and containers with a restart policy to come back, unless they keep crashing', async () => {
+  const { lasting } = await observeBaseline(
+    connect({
+      'self/mounts': ['/', '/mnt/usb', '/srv'].map((path) => `/dev/sda ${path} ext4 rw 0 0`).join('\n'),
+      fstab: 'UUID=1 /srv ext4 defaults\nUUID=2 /home ext4 defaults\n',
+      ...runContainers(['a', 'always'], ['job', 'no'], ['waited-for-its-database', 'always', 3], ['crashing', 'always', 250]),
+    }),
+  );
+  assert.deepEqual(lasting, ['mounts /', 'mounts /srv', 'containers a', 'containers waited-for-its-database']);
 });
 
-test('expects a Swarm task back by its service name, and only in a single-node Swarm', () => {
-  const containers = ['web.1.2onlllux6w6haprqyjpzyx2fz', 'web.2.38oyjutl1ljis0a3n2psimmfd'];
-  assert.deepEqual(listAutostartedItems({ ...nothing, containers, isSwarmAlone: true }), ['containers web']);
-  assert.deepEqual(listAutostartedItems({ ...nothing, containers }), []);
+test('expects a Swarm task back by its service name, and only in a single-node Swarm', async () => {
+  const tasks = runContainers(['web.1.2onlllux6w6haprqyjpzyx2fz', 'no'], ['web.2.38oyjutl1ljis0a3n2psimmfd', 'no']);
+  assert.deepEqual((await observeBaseline(connect({ ...tasks, 'docker info': '1' })))['lasting'], ['mounts /', 'containers web']);
+  assert.deepEqual((await observeBaseline(connect({ ...tasks, 'docker info': '3' })))['lasting'], ['mounts /']);
 });
 
-test('counts a failed unit only if it is enabled and does more than wait for the network', () => {
-  const enabled = [...nothing.enabled, 'systemd-networkd-wait-online.service'];
-  const failed = ['fwupd-refresh.service', 'nginx.service', 'systemd-networkd-wait-online.service'];
-  assert.deepEqual(listFailedEnabledUnits(failed, enabled), ['nginx.service']);
+test('counts a failed unit only if it is enabled and does more than wait for the network', async () => {
+  const units = [
+    unit('fwupd-refresh.service', 'UnitFileState=static'),
+    unit('nftables.service'),
+    unit('systemd-networkd-wait-online.service'),
+  ];
+  const answers = { 'systemctl show': units.join('\n\n').replaceAll('=active', '=failed') };
+  assert.deepEqual(compareHealth({}, await observeMachine(connect(answers), {})).regressions, ['nftables.service has failed']);
+});
+
+const cluster = unit('postgresql@17-main.service', 'WantedBy=postgresql.service UnitFileState=enabled-runtime');
+for (const [what, units, expected] of [
+  ['a PostgreSQL cluster', [cluster, unit('postgresql.service').replace('=running', '=exited')], ['postgresql@17-main.service']],
+  ['a cluster whose postgresql.service is disabled', [cluster, unit('postgresql.service', 'UnitFileState=disabled')], []],
+  ['a cluster that was started alone', [cluster], []],
+  [
+    'a disabled unit that an enabled one needs',
+    [unit('a.service', 'RequiredBy=b.service UnitFileState=disabled'), unit('b.service')],
+    ['a.service', 'b.service'],
+  ],
+  ['a unit of a target that was started by hand', [unit('a.service', 'WantedBy=a.target UnitFileState=enabled'), unit('a.target', '')], []],
+  [
+    "a device's service",
+    [unit('agent.service', String.raw`WantedBy="dev-virtio\\x2dports.device" UnitFileState=static`)],
+    ['agent.service'],
+  ],
+  [
+    'a getty, a login, a D-Bus service or our own job',
+    [
+      unit('getty@tty1.service'),
+      unit('user@0.service', 'UnitFileState=static'),
+      unit('polkit.service', 'Type=dbus'),
+      unit('proxroll-upgrade-1.service'),
+    ],
+    [],
+  ],
+] as const)
+  test(`${expected.length > 0 ? 'expects' : 'does not expect'} ${what} to start at boot`, async () => {
+    assert.deepEqual((await observeBaseline(connect({ 'systemctl show': units.join('\n\n') })))['services'], expected);
+  });
+
+test("expects a user's services only if that user lingers", async () => {
+  const user = {
+    'systemctl show': unit('user@1000.service', 'UnitFileState=static'),
+    '--user show': unit('sync.service', 'WantedBy=default.target'),
+  };
+  const read = async (loginctl: string) => (await observeBaseline(connect({ ...user, loginctl })))['services'];
+  assert.deepEqual(await read('Linger=yes\n'), ['user@1000.service', 'sync.service of user 1000']);
+  assert.deepEqual(await read('Linger=no\n'), []);
+});
+
+for (const command of ['systemctl show', 'list-units', 'ss -H', 'self/mounts', 'docker ps', 'docker inspect'])
+  test(`takes no baseline while \`${command}\` fails`, () =>
+    assert.rejects(observeBaseline(connect({ ...runContainers(['a', 'always']), [command]: 1 })), UnreadableStateError));
+
+test('takes a baseline if Docker is turned off, or the machine has no service manager', async () => {
+  assert.deepEqual(
+    (await observeBaseline(connect({ 'systemctl show': unit('a.service'), 'docker ps': 1, 'podman ps': 125 })))['services'],
+    ['a.service'],
+  );
+  assert.deepEqual((await observeBaseline(connect({ 'systemctl show': 127, 'is-system-running': 127 })))['services'], []);
+});
+
+test('notices the crash of a daemon that OpenRC still lists as started', async () => {
+  const openrc = { 'systemctl show': 127, 'is-system-running': 127, 'openrc/started': 'nginx\n', runlevels: 'nginx\n' };
+  const baseline = await observeBaseline(connect({ ...openrc, 'rc-status': 1 }));
+  const { regressions } = compareHealth(baseline, await observeMachine(connect({ ...openrc, 'rc-status': 'nginx\n' }), baseline));
+  assert.deepEqual(regressions, ['service nginx is not running', 'nginx has failed']);
 });

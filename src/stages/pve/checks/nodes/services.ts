@@ -41,9 +41,12 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster, sco
     });
   });
 
+/** The node's baseline needs both lists, and must not take an unreadable one for empty. */
 export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
-  hosts.flatMap(({ node, facts: { failedUnits } }) =>
-    failedUnits.known && failedUnits.value.length > 0
+  hosts.flatMap(({ node, facts: { services, failedUnits, restartingUnits } }): PreflightCheckFindings => {
+    for (const list of services.known ? [failedUnits, restartingUnits] : [])
+      if (list?.known === false) return buildReadFailureFinding(node, `the state of the units of ${node} is unknown`, list.why);
+    return failedUnits.known && failedUnits.value.length > 0
       ? [
           {
             severity: 'info',
@@ -53,8 +56,8 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
             advice: '',
           },
         ]
-      : [],
-  );
+      : [];
+  });
 
 /**
  * Reports processes whose executables were replaced by an upgrade. The finding is only informational, because the processes keep working.
