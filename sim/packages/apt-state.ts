@@ -38,8 +38,8 @@ export class SimAptState {
   removals: string[];
   unused: string[];
   held: string[];
-  /** The packages in the archive cache, as `name=version`. */
-  readonly fetched = new Set<string>();
+  /** The size in bytes of each package in the archive cache, by `name=version`. */
+  readonly fetched: Map<string, number>;
   /** The output of `dpkg --audit` on the real node that this one was copied from. */
   copiedAudit: string;
   /** The process that holds dpkg's frontend lock. */
@@ -81,6 +81,7 @@ export class SimAptState {
     this.removals = [...(spec.removals ?? [])];
     this.unused = [...(spec.unused ?? [])];
     for (const name of this.unused) if (!this.installed.has(name)) this.installed.set(name, '1.0-1');
+    this.fetched = new Map(Object.entries(spec.downloaded ?? {}));
     this.held = [...(spec.held ?? [])];
     this.copiedAudit = spec.dpkgAudit ?? '';
   }

@@ -8,6 +8,7 @@ import type { SimProcess } from '../hosts/process.ts';
 import type { PackageSpec } from '../world/spec.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
+import { storeArchive } from './archive-cache.ts';
 
 /**
  * Waits for dpkg's lock as `DPkg::Lock::Timeout` does.
@@ -103,7 +104,7 @@ export async function downloadArchives(process: SimProcess, packages: readonly S
     process.out(`Get:${index + 1} http://download.proxmox.com/debian/pve ${node.codename} ${name} amd64 ${to}`);
   writeAptStatus(process, 'dl', '1', 0, `Retrieving file 1 of ${missing.length}`);
   if (!(await process.wait(world.around('apt', (bytes / world.latencies.downloadBytesPerS) * 1000)))) return false;
-  for (const pending of missing) node.apt.fetched.add(getArchiveFileName(pending));
+  for (const pending of missing) storeArchive(node, getArchiveFileName(pending), pending.bytes);
   process.out(`Fetched ${Math.round(bytes / 1000)} kB in ${Math.max(1, Math.round(bytes / world.latencies.downloadBytesPerS))}s`);
   return true;
 }

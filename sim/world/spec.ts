@@ -124,6 +124,8 @@ export interface NodeSpec {
   /** The output of `dpkg --audit` if packages were left half-installed. */
   readonly dpkgAudit?: string;
   readonly fileSystems?: Readonly<Record<string, FileSystemSpec>>;
+  /** The size in bytes of each package in apt's cache, by `name=version`. `fileSystems` already counts them as used. */
+  readonly downloaded?: Readonly<Record<string, number>>;
   readonly zfs?: 'absent' | 'healthy' | 'degraded';
   /** The node's ZFS pools. The default is `rpool`. */
   readonly zfsPools?: readonly string[];
@@ -239,6 +241,7 @@ export interface OsSpec extends Pick<
   | 'kernels'
   | 'failedUnits'
   | 'fileSystems'
+  | 'downloaded'
   | 'files'
   | 'rebootRequired'
   | 'installedAfterBoot'

@@ -202,6 +202,8 @@ export interface MachinePatchStage {
   getHealthBaseline?(machinePlan: MachinePlan, context: RunContext): MachineBaseline | undefined;
   /** Returns the probes that the final check of the run applies to a successfully patched device that has no such baseline. */
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
+  /** Deletes the packages that were downloaded for a machine whose upgrade is verified. */
+  deleteDownloads?(machine: string, context: RunContext): Promise<void>;
   /** Removes what is no longer needed once the final health check is over. */
   readonly cleanUpAfterRun?: (unhealthy: readonly HealthProblem[], context: RunContext) => Promise<void>;
   /** Returns additional notes for the user about a machine that failed at this step. */
@@ -302,6 +304,8 @@ export interface NodePatchStage {
   readFinalGuestState(context: RunContext): Promise<PostRunGuestCheck | undefined>;
   /** Compares the patched nodes with their baselines once more, when the run ends. */
   listFinalNodeProblems(context: RunContext): Promise<readonly HealthProblem[]>;
+  /** Deletes the downloaded packages that an upgraded node does not need for a rollback. */
+  deleteDownloads(node: string, context: RunContext): Promise<void>;
   /**
    * Journals what the HA manager has done at the run's request and no step has seen, and whether somebody has ended the run's HA maintenance.
    *

@@ -226,6 +226,7 @@ const stepsComparedElsewhere: readonly string[] = [
   'vzdump',
   'drop-backup',
   'clean-up',
+  'free-space',
 ];
 
 function listAddedSteps({ machines = [] }: Plan, revised: Plan): readonly Difference[] {

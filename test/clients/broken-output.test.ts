@@ -18,7 +18,7 @@ const mayBeSilent = new Set([
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
   ...['bootEndingsQuery', 'bootKernelsQuery'],
-  'debPublishTimesQuery',
+  ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',
@@ -80,6 +80,7 @@ const mayBeSilent = new Set([
 const mayBeAnything = new Set([
   ...['sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   'aptSettingsQuery',
+  'keepsDownloadsQuery',
   'nameServersQuery',
   'journalWarningsQuery',
   'syslogTailQuery',

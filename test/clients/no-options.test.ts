@@ -69,6 +69,7 @@ import { downgradeTrialQuery } from '../../src/stages/pve/clients/downgrade.ts';
 import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machines.ts';
 import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts';
 import { brokenRepositoryVersionsQuery } from '../../src/clients/apt/broken-repositories.ts';
+import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
@@ -121,6 +122,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   downgradeSimulationQuery: [(word) => aptSimulation.downgradeSimulationQuery([word])],
   downgradeTrialQuery: [(word) => downgradeTrialQuery([word])],
   aptInstallArgv: [(word) => apt.aptInstallArgv(word)],
+  deleteArchivesCommand: [(word) => deleteArchivesCommand([`${word}_1_all.deb`])],
   aptRemoveArgv: [(word) => apt.aptRemoveArgv([word])],
   glusterBricksQuery: [glusterBricksQuery],
   scheduleReplicationNow: [(word) => scheduleReplicationNow(at, word)],

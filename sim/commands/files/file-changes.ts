@@ -1,6 +1,7 @@
 /** Simulates the commands that change files, mainly under `/etc/pve`, where proxroll writes its cluster lock. */
 import type { SimProcess } from '../../hosts/process.ts';
 import { getNodeClockSeconds, type ErrnoMessage } from '../../cluster/pmxcfs.ts';
+import { deleteArchiveAtPath } from '../../packages/archive-cache.ts';
 
 export function simulateMkdir(process: SimProcess): number {
   return forEachPath(process, (path) => {
@@ -45,6 +46,7 @@ export function simulateRm(process: SimProcess): number {
   for (const path of process.argv.slice(1)) process.node.jobs.delete(path);
   return forEachPath(process, (path) => {
     if (!isInPmxcfs(path)) {
+      deleteArchiveAtPath(process.node, path);
       const present = process.node.files.delete(path);
       return present || force ? undefined : formatErrno('rm: cannot remove', path, 'No such file or directory');
     }

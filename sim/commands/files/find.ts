@@ -8,6 +8,7 @@ import { listDkmsModuleFiles } from '../../packages/dkms.ts';
 import { listPhysicalInterfaces } from '../packages/release-upgrade.ts';
 import { nvmeFolder, printNvmeControllers, printRedundancyPaths } from '../storage/redundant-storage.ts';
 import type { SimProcess } from '../../hosts/process.ts';
+import { formatDebFileName } from '../../packages/archive-cache.ts';
 
 const dayMs = 86_400_000;
 
@@ -84,9 +85,8 @@ function globToRegExp(glob: string): RegExp {
 /** Lists the cached archives. Their modification time is the publication time, 18:00 two days earlier. */
 function printArchives(process: SimProcess): number {
   const publishedS = (Math.floor(process.world.timers.now() / dayMs) * dayMs - 30 * 3_600_000) / 1000;
-  for (const archive of process.node.apt.fetched) {
-    const [name = '', version = ''] = archive.split('=');
-    process.out(`${name}_${version.replaceAll(':', '%3a')}_amd64.deb\t${publishedS}.0000000000`);
-  }
+  const printsSize = process.argv.at(-1)?.includes('%s') === true;
+  for (const [archive, bytes] of process.node.apt.fetched)
+    process.out(`${formatDebFileName(archive)}\t${printsSize ? bytes : `${publishedS}.0000000000`}`);
   return 0;
 }

@@ -1,12 +1,11 @@
-/** Simulates `apt-config dump` for proxies and for unattended upgrades. It prints nothing for an unset option (seen with apt 2.6). */
+/** Simulates `apt-config dump`. It prints nothing for an unset option (seen with apt 2.6). */
 import type { SimProcess } from '../../hosts/process.ts';
-import { readSimHostFile } from '../files/host-files.ts';
 
 export function simulateAptConfig(process: SimProcess): number {
-  const file = readSimHostFile(process, '/etc/apt/apt.conf.d/proxy');
+  const files = [...process.node.files].filter(([path]) => path.startsWith('/etc/apt/apt.conf.d/'));
   // An option selects its whole subtree, in any letter case.
   const subtrees = process.argv.slice(2).map((option) => `${option.toLowerCase()}::`);
-  for (const line of file.found ? file.text.split('\n') : []) {
+  for (const line of files.flatMap(([, text]) => text.split('\n'))) {
     const option = /^(\S+) "[^"]*";$/.exec(line)?.[1]?.toLowerCase();
     if (option !== undefined && subtrees.some((subtree) => `${option}::`.startsWith(subtree))) process.out(line);
   }

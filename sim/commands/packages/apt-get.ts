@@ -1,6 +1,6 @@
 /**
  * Simulates `apt-get` with `update`, `dist-upgrade` (also with `-s`, `--download-only` and `--print-uris`), `install`,
- * `indextargets`, `autoclean`, `autoremove` and `remove`.
+ * `indextargets`, `clean`, `autoclean`, `autoremove` and `remove`.
  */
 import {
   getArchiveFileName,
@@ -17,10 +17,12 @@ import { parsePreferences, resolveUpgrade, type SimResolution } from '../../pack
 import { findDowngradeError, resolveDowngrade } from '../../packages/downgrade.ts';
 import { compareVersions } from '../../../src/model/packages/version.ts';
 import { findRepositoryError, findRepositoryOf, listRepositories } from '../../packages/repositories.ts';
+import { deleteArchive, getCacheFreeBytes } from '../../packages/archive-cache.ts';
 
 export function simulateAptGet(process: SimProcess): number | Promise<number> {
   const { argv } = process;
   if (argv.includes('update')) return runUpdate(process);
+  if (argv.includes('clean')) return runClean(process);
   if (argv.includes('autoclean')) return runAutoclean(process);
   if (argv.includes('autoremove') || argv.includes('remove')) return runRemove(process);
   if (argv.includes('indextargets')) return printIndexTargets(process);
@@ -142,14 +144,22 @@ function runSimulation(process: SimProcess): number {
   return 0;
 }
 
+function runClean(process: SimProcess): number {
+  const { apt } = process.node;
+  const holder = apt.archivesLockedBy ?? apt.lockedBy;
+  if (holder !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', holder);
+  for (const archive of apt.fetched.keys()) deleteArchive(process.node, archive);
+  return 0;
+}
+
 /** Deletes the cached archives that are no longer offered, and keeps those of pending packages. */
 function runAutoclean(process: SimProcess): number {
   const { apt } = process.node;
   const holder = apt.archivesLockedBy ?? apt.lockedBy;
   if (holder !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', holder);
   const offered = new Set(apt.pending.map(getArchiveFileName));
-  for (const archive of [...apt.fetched].filter((candidate) => !offered.has(candidate))) {
-    apt.fetched.delete(archive);
+  for (const archive of [...apt.fetched.keys()].filter((candidate) => !offered.has(candidate))) {
+    deleteArchive(process.node, archive);
     process.out(`Del ${archive.replace('=', ' ')} [1,500 kB]`);
   }
   return 0;
@@ -287,7 +297,10 @@ async function upgradeUnderLock(process: SimProcess, fetchOnly: boolean): Promis
     const packages = listRequestedPackages(process);
     if (apt.archivesLockedBy !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', apt.archivesLockedBy);
     if (apt.removals.includes('proxmox-ve') && !fetchOnly) return failInPveAptHook(process);
-    for (const candidate of packages.filter((pending) => !apt.fetched.has(getArchiveFileName(pending)))) {
+    const missing = packages.filter((pending) => !apt.fetched.has(getArchiveFileName(pending)));
+    if (missing.reduce((sum, { bytes }) => sum + bytes, 0) > getCacheFreeBytes(process.node))
+      return process.fail(100, "E: You don't have enough free space in /var/cache/apt/archives/.");
+    for (const candidate of missing) {
       const error = findMirrorError(process, candidate);
       if (error !== undefined) return failDownload(process, candidate, error);
     }

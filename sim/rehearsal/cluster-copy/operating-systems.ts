@@ -84,6 +84,7 @@ function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | unde
       ...listAbsentPackages(pending),
     },
     ...buildProxyFile(system),
+    ...buildFullDisk(system),
   };
 }
 
@@ -115,4 +116,10 @@ function buildProxyFile({ proxies }: InspectedSystem): Pick<OsSpec, 'files'> {
     .filter((url) => URL.canParse(url))
     .map((url, index) => `Acquire::http::Proxy${index === 0 ? '' : `::mirror${index}`} "http://${new URL(url).host}";\n`);
   return lines.length === 0 ? {} : { files: { '/etc/apt/apt.conf.d/proxy': lines.join('') } };
+}
+
+function buildFullDisk({ reclaimable }: InspectedSystem): Pick<OsSpec, 'fileSystems' | 'downloaded'> {
+  if (reclaimable === undefined) return {};
+  const { mountPoint, ...space } = reclaimable.fileSystem;
+  return { fileSystems: { [mountPoint]: space }, downloaded: { 'earlier-downloads=1': reclaimable.cacheBytes } };
 }

@@ -73,6 +73,7 @@ const verbatimFields: readonly string[] = [
   'networks',
   'unavailable',
   'hosts',
+  'downloaded',
 ];
 
 /** These fields map external names to specs. Only the keys of those specs are converted. */

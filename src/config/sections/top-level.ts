@@ -196,7 +196,7 @@ export const keysSchema = z.strictObject({
   clean_up: enumKey(
     cleanUpModes,
     'kernels',
-    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use.',
+    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`, and downloaded packages that no rollback needs. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use.',
   ),
   unattended_upgrades: enumKey(
     ['leave', 'remove'],

@@ -53,6 +53,7 @@ import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.
 import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
 import { findEndedWorkloads } from '../planning/ended-workloads.ts';
+import { deleteDownloads } from './delete-downloads.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -329,7 +330,12 @@ function getOutcomeForRunHooks(unhealthyMachines: readonly HealthProblem[], cont
 
 /** Performs the final health check, reports the outcome to the run's hooks, and returns the event that ends the run. */
 export async function concludeRun(context: RunContext): Promise<RunEventPayload<'run.finished'>> {
-  const { after, unhealthy: unhealthyMachines } = await checkFinalHealth(context);
+  const [health, deletion] = [checkFinalHealth(context), deleteDownloads(context)];
+  await Promise.allSettled([health, deletion]);
+  const { after, unhealthy: unhealthyMachines } = await health;
+  // A machine that is down is already reported as such.
+  for (const warning of await deletion)
+    if (unhealthyMachines.every(({ subject }) => subject !== warning.subject)) await context.record({ type: 'warned', ...warning });
   const cves = await readRunCveResults(context);
   // A hook may power the backup storage off, so this comes first. Stages may share their clean-up.
   for (const cleanUp of new Set(context.runtime.stages.later.map((stage) => stage.cleanUpAfterRun)))

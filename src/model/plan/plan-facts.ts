@@ -135,7 +135,8 @@ function listMachineFacts(machinePlan: MachinePlan): readonly MachineFact[] {
   const { steps, plannedWork, set, restartCauses = [] } = machinePlan;
   const { device, exporter } = steps[0] ?? {};
   return [
-    createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind))),
+    // A disk that crosses its limit after the approval must not invalidate it.
+    createStepsFact(steps.map(({ kind }) => getStepKindWithoutStage(kind)).filter((kind) => kind !== 'free-space')),
     ...(device === undefined ? [] : listDeviceFacts(device, plannedWork)),
     ...(exporter === undefined ? [] : listExporterFacts(exporter)),
     ...listDisruptedGuests(machinePlan).map((guest) => ({ data: ['dependant', guest.title], what: describeGuestDisruption(guest) })),

@@ -4,6 +4,7 @@ import type { QueryResult } from '../query-result.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { SkippedMachine } from './plan.ts';
 import type { PackageManager } from './step.ts';
+import type { FileSystemFacts } from '../cluster/node.ts';
 
 export interface PlanningRecord {
   /** The operating systems that could be patched, by the title of their guest or machine. */
@@ -30,8 +31,15 @@ export interface InspectedSystem {
   readonly proxies: readonly string[];
   readonly lacksAgent: boolean;
   readonly isUnattended: boolean;
+  readonly reclaimable?: ReclaimableSpace;
   /** Set for a guest with the setting `backup`: what that storage lists for it. */
   readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]> };
+}
+
+/** A file system that is too full for an upgrade until apt's download cache is emptied. */
+export interface ReclaimableSpace {
+  readonly fileSystem: FileSystemFacts;
+  readonly cacheBytes: number;
 }
 
 /** Each field lists packages. */

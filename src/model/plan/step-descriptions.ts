@@ -55,6 +55,7 @@ const selfExplanatoryActivities: Readonly<Record<string, string>> = {
   precheck: 'checking its health before its node reboots',
   snapshot: 'taking a snapshot',
   'drop-snapshot': 'deleting its snapshot',
+  'free-space': 'deleting downloaded packages',
   'drop-backup': "deleting proxroll's earlier backups, if any",
   'ha-off': 'taking it out of HA for its rollback',
   'ha-on': 'handing it back to HA',

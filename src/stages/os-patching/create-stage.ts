@@ -55,6 +55,7 @@ import { getSharedSettingKey } from '../../config/schedules.ts';
 import { readPatchHistory, type PatchHistory } from './withhold-updates.ts';
 import { findLastLockWait } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
+import { deleteMachineDownloads } from './steps/apt-cache.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -196,6 +197,7 @@ export function createOsPatchingStage(
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
     getHealthBaseline: getRecordedBaseline,
     afterFailure: async (step, context) => [...describeKeptGuestSnapshot(step, context), ...(await describeKeptGuestBackup(step, context))],
+    deleteDownloads: deleteMachineDownloads,
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
     hasRestartedDuringTurn,

@@ -5,6 +5,14 @@ import type { FileSystemFacts } from '../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { isKernelImagePackage } from './plan-machine.ts';
+import { findFileSystemForPath } from '../../model/cluster/file-systems.ts';
+import { allowsDeletingDownloads, aptCachePath } from '../../model/packages/archive-retention.ts';
+import { cachedArchivesQuery, keepsDownloadsQuery } from '../../clients/apt/archive-cache.ts';
+import type { HostShell } from '../../clients/core/command.ts';
+import { runQueries } from '../../clients/core/query.ts';
+import { getGuestCleanUpMode } from '../../config/machine-settings.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
 
 /** A file system other than `/` with this much free space is large enough for any upgrade, however high its usage percentage is. */
 const ampleFreeBytes = gib;
@@ -29,6 +37,34 @@ export function findFullFileSystem(
     return { why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`, remedy: 'free up disk space on the machine' };
   }
   return undefined;
+}
+
+export interface DiskShortage {
+  readonly reason: SkipReason;
+  /** Set if emptying apt's download cache is allowed, and ends the shortage. */
+  readonly reclaimable?: ReclaimableSpace;
+}
+
+/** Checks a machine's file systems. apt's cache is read only if one of them is too full. */
+export async function readDiskShortage(
+  hostShell: HostShell,
+  fileSystems: readonly FileSystemFacts[],
+  config: Config,
+): Promise<DiskShortage | undefined> {
+  const reason = findFullFileSystem(fileSystems, config.limits);
+  if (reason === undefined) return undefined;
+  const { archives, keepsDownloads } = await runQueries(hostShell, { archives: cachedArchivesQuery, keepsDownloads: keepsDownloadsQuery });
+  const cacheBytes = valueOrDefault(archives, []).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const fileSystem = findFileSystemForPath(aptCachePath, fileSystems);
+  const freed = fileSystems.map((row) =>
+    row.mountPoint === fileSystem?.mountPoint ? { ...row, freeBytes: row.freeBytes + cacheBytes } : row,
+  );
+  if (fileSystem === undefined || findFullFileSystem(freed, config.limits) !== undefined) return { reason };
+  const isAllowed = allowsDeletingDownloads(getGuestCleanUpMode(config)) && !valueOrDefault(keepsDownloads, true);
+  return {
+    reason: { ...reason, remedy: `to delete ${formatBytes(cacheBytes)} of downloaded packages, on the machine: apt-get clean` },
+    ...(isAllowed ? { reclaimable: { cacheBytes, fileSystem } } : {}),
+  };
 }
 
 /**

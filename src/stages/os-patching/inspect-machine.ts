@@ -64,7 +64,7 @@ import {
   type MachineInspection,
   type ObservedUpdates,
 } from './inspection.ts';
-import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
+import { findFullBootPartition, readDiskShortage } from './disk-space.ts';
 import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
@@ -181,8 +181,10 @@ async function inspectReachableMachine(
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
     return { kind: 'skipped', system, reason: suggestCommandOnly('the machine does not run systemd', machine, system, config) };
   const facts = combineQueryResults(nonApt === undefined ? required : { ...required, ...(await queryNonAptPackages(nonApt, input)) });
-  const fullDisk = findFullFileSystem(facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []), config.limits);
-  if (!facts.known && fullDisk !== undefined) return { kind: 'skipped', system, reason: fullDisk };
+  const fileSystems = facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []);
+  const shortage = await readDiskShortage(input.hostShell, fileSystems, config);
+  if (!facts.known && shortage !== undefined) return { kind: 'skipped', system, reason: shortage.reason };
+  const fullDisk = shortage?.reclaimable === undefined ? shortage?.reason : undefined;
   // A machine on which another process is installing packages is normally not skipped, because patching waits for that process. However,
   // apt may report conflicts during that installation, and then no plan can be made.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
@@ -220,6 +222,7 @@ async function inspectReachableMachine(
     dueRestart: { rebootRequiredBy, changed, unusedFixes: restartsGuestsForFixes(config) ? valueOrDefault(unusedFixes, []) : [] },
     observed,
     fuseMounts,
+    ...omitUndefined({ reclaimable: shortage?.reclaimable }),
     kernels,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.
     rebootRequesters: valueOrDefault(rebootRequesters, []),

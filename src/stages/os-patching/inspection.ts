@@ -5,7 +5,7 @@ import type { HoldFileContents } from '../../model/cluster/node.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import { countSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
-import type { DueRestartFacts } from '../../model/plan/planning-record.ts';
+import type { DueRestartFacts, ReclaimableSpace } from '../../model/plan/planning-record.ts';
 import type { PackageManager } from '../../model/plan/step.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { Host } from '../../ports/shell.ts';
@@ -36,6 +36,7 @@ export type MachineInspection =
       readonly proxies: readonly string[];
       readonly fuseMounts: QueryResult<readonly string[]>;
       readonly lacksAgent: boolean;
+      readonly reclaimable?: ReclaimableSpace;
       /** True if unattended-upgrades also installs packages on this machine. */
       readonly isUnattended: boolean;
       /** It is missing with `upgrade: command`. */

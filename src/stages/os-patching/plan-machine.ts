@@ -10,7 +10,7 @@ import type { Config } from '../../config/schema.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { rebootAlwaysReason, formatManualRestartAdvice } from '../../model/restart-need.ts';
-import { pluralize } from '../../model/text/format.ts';
+import { formatBytes, pluralize } from '../../model/text/format.ts';
 import { getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
 import type { StorageDependentGuest, MachineStep, PackageManager } from '../../model/plan/step.ts';
@@ -30,6 +30,7 @@ import { listRestartCauses, type RestartCauseFacts } from './restart-causes.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { hasFailedBefore } from '../../gates/failure-limit.ts';
 import { listTurnUpdates } from '../../engine/machines/turn-updates.ts';
+import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
 
 /**
  * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
@@ -107,6 +108,7 @@ type StepWord =
   | UpgradeWord
   | 'look'
   | 'precheck'
+  | 'free-space'
   | 'fetch'
   | 'snapshot'
   | 'vzdump'
@@ -140,6 +142,7 @@ export interface MachinePlanInput extends RestartCauseFacts, Protection {
   readonly unattended?: Config['unattended_upgrades'];
   /** The `clean_up` setting, which selects the packages to remove after the upgrade. */
   readonly cleanUp?: Config['clean_up'];
+  readonly reclaimable?: ReclaimableSpace;
 }
 
 /** Additional steps that a stage inserts into the standard sequence for patching a machine. */
@@ -174,6 +177,7 @@ export function planMachinePatching(
     restartsForFixes = true,
     isVoting = false,
     cleanUp = 'none',
+    reclaimable,
     lacksAgent = false,
     isUnattended = false,
     unattended = 'leave',
@@ -219,6 +223,9 @@ export function planMachinePatching(
     ...(isRequested && isHaManagedContainer(machine) ? ['reboot: always has no effect, because HA manages this container'] : []),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
+    ...(reclaimable === undefined
+      ? []
+      : [`its disk is too full, so ${formatBytes(reclaimable.cacheBytes)} of downloaded packages will be deleted first`]),
     ...(getsAgent ? ['the guest agent will be installed'] : []),
     ...(isUnattended
       ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
@@ -264,6 +271,7 @@ export function planMachinePatching(
     precheck: step('precheck', "checking the guest's health; its restart is postponed until its node reboots"),
     steps: [
       step('look', 'recording the running services', omitUndefined({ withoutSnapshot })),
+      ...(reclaimable === undefined ? [] : [step('free-space', "emptying apt's download cache")]),
       ...(tool === 'apt' && !isEmptyPackageSet(pending)
         ? [step('fetch', 'downloading packages before making any change', { set: pending })]
         : []),

@@ -26,6 +26,7 @@ import { estimateNodeTurn } from './rollout/time-budget.ts';
 import { watchHeldConsumers } from './rollout/consumer-watch.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 import { findUnhealthyNode } from './steps/wait-for-checks.ts';
+import { pruneNodeDownloads } from './rollout/prune-downloads.ts';
 
 export const pveStage: NodePatchStage = {
   name: 'pve',
@@ -58,6 +59,7 @@ export const pveStage: NodePatchStage = {
   withStartedGuests,
   readFinalGuestState: verifyGuestsAfterRun,
   listFinalNodeProblems,
+  deleteDownloads: pruneNodeDownloads,
   listFailedHaGuests,
   recordHaActivity,
   watchHeldConsumers,

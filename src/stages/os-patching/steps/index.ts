@@ -17,6 +17,7 @@ import { withPartialUpgradeResult } from './partial-upgrade.ts';
 import { withGuestLock } from './guest-lock.ts';
 import { getRollbackTimeLeftMs } from '../rollback/rollback-facts.ts';
 import { handBackToHaHandler, takeOutOfHaHandler, withHaFailover } from '../rollback/ha-steps.ts';
+import { freeSpaceHandler } from './apt-cache.ts';
 
 const nonAptHandlers = Object.fromEntries(
   nonAptDistributions.flatMap((system) => [
@@ -27,6 +28,7 @@ const nonAptHandlers = Object.fromEntries(
 
 const sharedHandlers = {
   refresh: refreshMachinePackageListsHandler,
+  'free-space': freeSpaceHandler,
   fetch: withPoolCheck(downloadMachinePackagesHandler),
   snapshot: withGuestLock(withPoolCheck(takeSnapshotHandler)),
   vzdump: backUpGuestHandler,

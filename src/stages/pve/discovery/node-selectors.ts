@@ -9,6 +9,8 @@ import { listRunningCephDaemons, type PresentCephFacts } from '../../../model/cl
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { buildStorageBaseline } from './storage-redundancy.ts';
 import { maxCrashIntervalMs } from '../../../gates/machine-health/steadiness.ts';
+import { findFileSystemForPath } from '../../../model/cluster/file-systems.ts';
+import { aptCachePath } from '../../../model/packages/archive-retention.ts';
 
 /** Records the node's state, so that it can be compared after the upgrade or reboot. */
 export function buildNodeHealthBaseline(name: string, cluster: ClusterState): NodeHealthBaseline {
@@ -104,16 +106,6 @@ export function getHostFacts(cluster: ClusterState, name: string): HostFacts {
 export function mayStorageDependOnStoppedGuest(storage: string, rows: readonly StorageFacts[], stopped: readonly number[]): boolean {
   return stopped.length > 0 && rows.every((row) => row.storage !== storage || (row.shared && !row.available));
 }
-
-/** Returns the file system with the longest mount point that contains the path, or `undefined` if not even `/` is listed. */
-export function findFileSystemForPath(path: string, rows: readonly FileSystemFacts[]): FileSystemFacts | undefined {
-  return rows
-    .filter((row) => row.mountPoint === '/' || row.mountPoint === path || path.startsWith(`${row.mountPoint}/`))
-    .sort((a, b) => b.mountPoint.length - a.mountPoint.length)[0];
-}
-
-/** apt stores downloaded packages here. */
-export const aptCachePath = '/var/cache/apt/archives';
 
 /** Returns the free space on the file system that holds apt's package cache, or 0 if it is unknown. */
 export function getAptCacheFreeBytes(rows: readonly FileSystemFacts[]): number {

@@ -3,7 +3,8 @@
  * starting.
  */
 import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
-import { aptCachePath, findFileSystemForPath } from '../../discovery/node-selectors.ts';
+import { findFileSystemForPath } from '../../../../model/cluster/file-systems.ts';
+import { aptCachePath } from '../../../../model/packages/archive-retention.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
 import {
   buildReadFailureFinding,
