@@ -18,7 +18,7 @@ const mayBeSilent = new Set([
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
   ...['bootEndingsQuery', 'bootKernelsQuery'],
-  ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery'],
+  ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',
@@ -81,6 +81,7 @@ const mayBeAnything = new Set([
   ...['sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   'aptSettingsQuery',
   'keepsDownloadsQuery',
+  'hasBrokenDependenciesQuery',
   'nameServersQuery',
   'journalWarningsQuery',
   'syslogTailQuery',

@@ -13,6 +13,8 @@ export interface BrokenRepositories {
   /** Each is a URI and a suite, such as `https://apt.example.org stable`. */
   readonly names: readonly string[];
   readonly areOthersRefreshed: boolean;
+  /** Set if one of them has changed a field of its release file, such as its codename. */
+  readonly renamed?: { readonly repository: string; readonly field: string };
 }
 
 const maxBrokenRepositories = 50;
@@ -27,7 +29,8 @@ const followUpErrorPattern = /^E: (?:Failed to fetch |Some index files failed |G
 
 /** Returns `undefined` if the refresh has failed for a reason on the machine itself, such as a lock, a full disk or a malformed source. */
 export function findBrokenRepositories(log: string): BrokenRepositories | undefined {
-  if (classifyAptFailure({ stdout: log, stderr: '' }).kind === 'no-space') return undefined;
+  const failure = classifyAptFailure({ stdout: log, stderr: '' });
+  if (failure.kind === 'no-space') return undefined;
   const [broken, answered] = [new Set<string>(), new Set<string>()];
   for (const line of nonEmptyLines(log).map((text) => text.slice(0, 1000))) {
     const error = repositoryErrorPatterns.map((pattern) => pattern.exec(line)).find((match) => match !== null);
@@ -37,7 +40,13 @@ export function findBrokenRepositories(log: string): BrokenRepositories | undefi
     else if (line.startsWith('E: ') && !followUpErrorPattern.test(line)) return undefined;
   }
   if (broken.size === 0 || broken.size > maxBrokenRepositories) return undefined;
-  return { names: [...broken].sort(), areOthersRefreshed: [...answered].some((name) => !broken.has(name)) };
+  return {
+    names: [...broken].sort(),
+    areOthersRefreshed: [...answered].some((name) => !broken.has(name)),
+    ...(failure.kind === 'renamed'
+      ? { renamed: { repository: formatRepository(...failure.repository.split(' ', 2)), field: toSingleLine(failure.field, 20) } }
+      : {}),
+  };
 }
 
 /** Lists the versions of these packages that only the broken repositories offer. */

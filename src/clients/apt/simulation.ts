@@ -21,6 +21,16 @@ export const upgradeSimulationQuery: Query<PackageSet> = dependencyResolutionQue
   parseAptSimulation,
 );
 
+/** Checks whether the simulation fails because an installed package has unmet dependencies. Source: seen with apt 2.6 and 3.0. */
+export const hasBrokenDependenciesQuery: Query<boolean> = rawQuery(
+  upgradeSimulationQuery.command,
+  ({ exitCode, stderr }, _source, fail) => {
+    if (exitCode === 0) return false;
+    if (!stderr.includes('--fix-broken install')) throw fail();
+    return true;
+  },
+);
+
 /**
  * Lists what an upgrade would change if these versions did not exist.
  *

@@ -5,9 +5,9 @@ import { formatShortList } from '../../model/text/format.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { updateMachineRecords } from './record-store.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
+import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
 
-export interface RepositoryFailure {
-  readonly names: readonly string[];
+export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed'> {
   readonly cause: string;
 }
 
@@ -26,7 +26,7 @@ export async function recordBrokenRepositories(
   if (failure === undefined && known?.brokenRepositories === undefined) return true;
   const problem = failure && {
     summary: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    remedy: withholdingTexts['broken-repository'].describeRemedy(undefined),
+    remedy: describeRemedy(failure),
     sinceMs: ports.clock.now(),
   };
   const apply = (record: MachineRecord): MachineRecord =>
@@ -38,4 +38,9 @@ export async function recordBrokenRepositories(
       : records.map((record) => (record === own ? apply(own) : record));
   };
   return updateMachineRecords(ports, update, cluster);
+}
+
+function describeRemedy({ renamed }: RepositoryFailure): string {
+  if (renamed === undefined) return withholdingTexts['broken-repository'].describeRemedy(undefined);
+  return `if you still trust ${renamed.repository}, accept its new ${renamed.field} on the machine: apt-get update --allow-releaseinfo-change`;
 }

@@ -4,7 +4,7 @@
  */
 import { readAptProxies } from '../../clients/apt/proxies.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import { hasBrokenDependenciesQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import {
   wasDpkgBusyDuringAudit,
   listPackagesInDpkgAudit,
@@ -196,7 +196,10 @@ async function inspectReachableMachine(
     );
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
     return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
-  if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
+  if (!facts.known) {
+    const remedy = nonApt === undefined && !results.available.known ? await suggestDependencyRepair(input.hostShell) : undefined;
+    return skipMachine(stripHostPrefix(facts.why, host), remedy, system);
+  }
   const { pending, available, kernels, rebootRequiredBy, changed } = facts.value;
   const unusedFixes = await readUnusedSecurityFixes({ shell: ports.shell, host }, ports.store, {
     ...trackPendingUpdates(available.changes),
@@ -280,6 +283,11 @@ function findSkipReason(
       remedy: 'upgrade the machine manually, or add those packages to allow_removals',
     };
   return findFullBootPartition(fileSystems, pending, kernels, limits);
+}
+
+async function suggestDependencyRepair(hostShell: HostShell): Promise<string | undefined> {
+  const isBroken = valueOrDefault(await tryQuery(hostShell, hasBrokenDependenciesQuery), false);
+  return isBroken ? 'on the machine: apt-get --fix-broken install' : undefined;
 }
 
 function describeRunningInstall(audit: string): string {

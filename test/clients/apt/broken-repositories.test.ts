@@ -8,10 +8,19 @@ import { assertProperty } from '../../support/property.ts';
 
 const readLog = (name: string): string => readFileSync(new URL(`refresh-logs/${name}.txt`, import.meta.url), 'utf8');
 
-for (const name of ['expired-key', 'unknown-key', 'removed', 'renamed', 'expired-release', 'damaged-index'])
+for (const name of ['expired-key', 'unknown-key', 'removed', 'expired-release', 'damaged-index'])
   test(`names the one broken repository: ${name}`, () => {
     assert.deepEqual(findBrokenRepositories(readLog(name)), { names: ['http://127.0.0.1:38471/vendor stable'], areOthersRefreshed: true });
   });
+
+test('names the field that a repository has changed', () => {
+  const repository = 'http://127.0.0.1:38471/vendor stable';
+  assert.deepEqual(findBrokenRepositories(readLog('renamed')), {
+    names: [repository],
+    areOthersRefreshed: true,
+    renamed: { repository, field: 'Label' },
+  });
+});
 
 test('notices that no repository was refreshed', () => {
   assert.equal(findBrokenRepositories(readLog('all-unreachable'))?.areOthersRefreshed, false);

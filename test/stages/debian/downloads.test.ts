@@ -67,7 +67,8 @@ test('only warns if the downloads cannot be deleted', async () => {
 test('announces that it will empty the cache of a full guest, and does so only in the run', async () => {
   const { program, guest } = await createSite(fullDisk);
   assert.match(await readPlan(program), /its disk is too full, so 900 MiB of downloaded packages will be deleted first/);
-  for (const argv of [['check'], ['run', '--dry-run'], ['updates', '--refresh'], ['rehearse']]) assert.equal((await program.calls(argv)).exit, 0, argv[0]);
+  for (const argv of [['check'], ['run', '--dry-run'], ['updates', '--refresh'], ['rehearse']])
+    assert.equal((await program.calls(argv)).exit, 0, argv[0]);
   assert.deepEqual(listCache(guest), ['grafana=1']);
   assert.deepEqual([await program.runs(), guest.apt.installed.get('grafana'), listCache(guest)], [0, '2', []]);
 });
