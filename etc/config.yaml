@@ -275,10 +275,11 @@
 # (one of own, always, never)
 #repair_dpkg: own
 
-# What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`.
-# `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and
-# all packages that are no longer needed. The running kernel, the next one to boot and the previous one are
-# always kept, and so are packages that you installed yourself or that are in use.
+# What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`, and
+# downloaded packages that no rollback needs. `autoclean`: only downloaded packages that are no longer in any
+# repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the
+# next one to boot and the previous one are always kept, and so are packages that you installed yourself or that
+# are in use.
 # (one of none, kernels, autoclean, autoremove)
 #clean_up: kernels
 
