@@ -7,11 +7,13 @@ import { hasTurnFailed } from '../journal/outcome.ts';
 import type { RunContext } from '../run-context.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { catchTransientError } from '../steps/transient-errors.ts';
+import { findDoubt } from '../machines/remaining-work.ts';
 
 /** Returns a warning for each machine on which this has failed. */
 export async function deleteDownloads(context: RunContext): Promise<readonly RunEventPayload<'warned'>[]> {
   const { runtime } = context;
-  const upgraded = context.state().nodesDone.filter((turn) => turn.packages > 0 && !hasTurnFailed(turn));
+  const state = context.state();
+  const upgraded = state.nodesDone.filter((turn) => turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.node, state) === undefined);
   const warnings = upgraded.map(async ({ node, stage }): Promise<readonly RunEventPayload<'warned'>[]> => {
     const owner = stage === undefined ? runtime.stages.nodes : runtime.stages.later.find(({ name }) => name === stage);
     const failure = await runOrReturnSkipReason(node, runtime, () =>

@@ -68,8 +68,8 @@ automatically automount autoremove autostart avail available avoid avoids await 
 back backed background backing backports backup backup-server backups backups.newest bad balancer balancer-off balancer-on
 balancer.failed balancers balloon base base-files base-time base64 based baseline bash basic basicconstraints batch be bearer
 became because become been before before-node before-nodes began begin begin-disruption beginning begins begun behind being belong
-belongs below beside besides best between beyond-rollback bin binaries bind bind-mount bios bits blk block block-size blocked
-blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized bluestore_disk_size_mismatch
+belongs below beside besides best between beyond-rollback bin binaries binary bind bind-mount bios bits blk block block-size
+blocked blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized bluestore_disk_size_mismatch
 bluestore_free_fragmentation bluestore_legacy_statfs bluestore_no_compression bluestore_no_per_pg_omap bluestore_no_per_pool_omap
 bluestore_slow_op_alert bmessage bold bond bookworm boolean boot boot-facts boot-loader boot-space bootable bootable.known
 bootable.value bootablekernels bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootstrap
@@ -112,7 +112,7 @@ downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg
 drain.refused drained draining drains drbd drbdsetup drive driver drivers drop-backup drop-in drop-snapshot dropinpaths dropped
 dropped-drain dropped-hook dry dry-run dsa due duke dumb dump duplicate durations during dynamic e eacces each earlier early
 earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect
-efi eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emptied empty en-gb enable enabled
+efi eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emptied empty emptying en-gb enable enabled
 enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled enter entering
 enterprise entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq equals err err-data err-truncated error
 error-on errors esac essential established estimate estimated esxi etc ether etimes evacuate evacuated evacuating eval even event
@@ -125,19 +125,19 @@ failed-starts failed-unchanged failed-units failedunits failing fails failsafe f
 fat fault faults feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest
 fi figures file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems
 filetoolargeerror fill filled filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes
-fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fixed fixes fixing flag flags flatmap
-flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force force-confdef
-force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets
-forgotten forky form-data form-string format found found-done four fourth fragmentpath free freeze freezes fri friday from frozen
-fs fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g g-s garbage gate gateway gave gb ge generate
-generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given gives giving global
-globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg grafana greater
-green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery
-grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status
-guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy guest-state
-guest-stopped guest-sync guest.arrived guest.leaving guest.lost guest.stays guest.unresponsive guestlisterror guests guests-after
-guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away
-ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning
+fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag
+flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
+force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
+foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space freeze
+freezes fri friday from frozen fs fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g g-s garbage gate
+gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up
+given gives giving global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse
+gotify gpg grafana greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default
+grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent guest-exec
+guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy
+guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost guest.stays guest.unresponsive guestlisterror guests
+guests-after guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance
+ha-away ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning
 ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hand handing
 handler handling handover handshake hang hangs haos happen happened happening happens hardware harmless harmless_ceph_checks has
 hasbooted hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing
@@ -155,29 +155,29 @@ interferes internal internet interpret interrupt interrupted interruption interr
 investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_nested is_running iscertain
 iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue issued issuer issues it item items iterations its
 itself j job job-failed job_name jobs join joined journal journal_stream journalctl journaldamagederror journaled journals json
-judged judging just jvm k k2 kb keep keep-all keep-back keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors
-kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
-kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length
-kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know
-known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger
-largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le
-lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length
-less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
-limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
-limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links
-linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files
-list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
-live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub
-loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local
-local-lvm local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read
-logfiles logged logger logging login loginctl logins logs lone long long-term longer longest longoffset look looks loop loopback
-lose loses loses-quorum lost lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lt lu
-lvextend lvm lvmthin lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow
-lxc.mount.entry m m.test mac machine machine-version machines machines.json machines.name.host made madison mail mail-from
-mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on
-maintenance.deadline major majority make makecache makes makestep making man manage managed management manager manager_status
-managers manages manual manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings
-maps mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
+judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel
+kernel-core kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled
+kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries
+kernels kernels.length kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer
+killmode kind kmgt know known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large
+large_omap_objects larger largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart
+latin-1 latin1 lc_all le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover
+leftovers legacy length less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like
+limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent
+limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger
+link linked links linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers
+list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot
+little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value
+loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned
+loan.taken loans local local-lvm local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks
+lockwait log log-read logfiles logged logger logging login loginctl logins logs lone long long-term longer longest longoffset look
+looks loop loopback lose loses loses-quorum lost lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked
+lrm_status ls lsblk lt lu lvextend lvm lvmthin lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json machines.name.host made
+madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode maintenance-off
+maintenance-on maintenance.deadline major majority make makecache makes makestep making man manage managed management manager
+manager_status managers manages manual manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources
+mapping mappings maps mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
 max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart
 mayhaveendedearlier mb md5 mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime
 meanwhile media meet memavailable member members membership memory memory_reserve_percent memorybytes memtotal menu merge mess
@@ -254,8 +254,8 @@ regression regular rehearse reinstall reinstalled reject rejected rejected-versi
 rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-boot release-ceph release-interfaces
 release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version
 release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remember
-remember-guest remote remove remove-job remove_job removed removes removing remv rename renamed renamed-interface renames renew
-renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repeat repeat-maintenance-request
+remember-guest remote removals remove remove-job remove_job removed removes removing remv rename renamed renamed-interface renames
+renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repeat repeat-maintenance-request
 repeated repeats replace replaced replaced-programs replaces replacing replica replica-migration replicas replicate replication
 replication.cfg repo_uri repoid repoquery report report-failure reported reportformat reporting reports repositories repository
 req reqopt request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop
@@ -345,74 +345,75 @@ archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart 
 available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupListings backups badKernel
 balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun betweenBootsMs binaries
 blockDevices blockingAlerts boot bootFindings bootId bootOnce booted boots boundBytes boundFrom bridges brief broken
-brokenRepositories builds by byHand bytes cachedBytes calendars call called can canaries canary cannotMove capacity cause ceph
-cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen
-class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf cluster clusterName code codename command comment
-companions component components condition config configKey configured configuredLinks configuredName content contentType
-controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts cpuModel cpuType createdAtMs createdBy
-crmState crs cve cveFixes cves daemons damage data dataAsOfMs day days deactivateProxlb deadlineKeys decided decision
-declaredShared degradedPools dependants describeRemedy description destination detail device devices differences digest diskUuids
-disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained drainedNode drainedSinceMs dueAtMs dueRestart
-during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities error errorMs errors event everyS evidence
-exactly except excludedNodes executable exhausted exitCode expected expectedKernel expectedVotes expires exporter exposureMs
-externalFailure facts failback failed failedElsewhere failedGuests failedOn failedUnits failure fallback fallbacks fastRestarts
-fault faults fetchBytes file fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs
-fix fixes flags followsUp followsUpdates forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone
-groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan
-hadNothingToDo handedOver handover hasCephServerPackages hasEnded hasExitedCleanly hasFailedToOpen hasHooks hasIntervals hasKexec
-hasMessages hasMoreCves hasNewerUpdates hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand
-headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks
-hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited
-injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly
-isConfiguration isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup
-isEqual isErasureCoded isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive
-isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isOnHold isOnlyRebalancing isOutOfSupport
-isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork
-isRequestQueued isRollback isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning
-isTargetSuspect isThere isUnattended isUnknown isUnresponsive isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn
-job journal jumpMs keepsPin keepsRunning keptBack keptKernel keptRunning kernel kernelBefore kernelDecisions kernelErrors
-kernelPin kernelPinAge kernelSeries kernels key kind known label labels lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts
-lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial
-leavesReboot left leftByApproval leftMinutes leftOut leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live
-loadState loaded loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs
-made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
-master masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveEndedEarlier mayStop means members
-membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
-missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named names namesCves naturallySorted nearlyFull needRestart needed
-neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest nextRunAtMs nextStartMs noContactReason node
-nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered
-offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas
-openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes
-outdatedInMemory output outstanding overrides ownNode owner package packageManager packages partitions passedKernel
-passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause paused pausedAtMs pauses peerBoots peers pending
-pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned plannedGuest
-plannedTurns plannedWork plugin policy pool pools port ports precheck precondition present preventsSuccess priorities probes
-problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice
-qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted recipe recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed
-rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removals replaces replacesRejected
-replica_age_minutes replicas replicated repositories request requested requiresApproval resolvedName restartCauses restartDue
-restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs
-returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running
-runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script
-sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations
-serverTasks servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks
-shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeUnknownBecause skipReason
-skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages
-stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun
-state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck subState
-subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
-timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
-trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
-unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
-unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
-unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
-unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
-uptimeS uri url usage use usedBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges
-vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse
-wasShutDown watchdogStays wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand
-without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call called can canaries canary cannotMove capacity
+cause ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check checkedAtMs
+checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf cluster clusterName code codename
+command comment companions component components condition config configKey configured configuredLinks configuredName content
+contentType controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts cpuModel cpuType
+createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsOfMs day days deactivateProxlb deadlineKeys decided
+decision declaredShared degradedPools dependants describeRemedy description destination detail device devices differences digest
+diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained drainedNode drainedSinceMs dueAtMs
+dueRestart during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities error errorMs errors event everyS
+evidence exactly except excludedNodes executable exhausted exitCode expected expectedKernel expectedVotes expires exporter
+exposureMs externalFailure facts failback failed failedElsewhere failedGuests failedOn failedUnits failure fallback fallbacks
+fastRestarts fault faults fetchBytes file fileSystem fileSystems files finalUptimeMs finding findings fingerprint finishedUnits
+firstEntryMs firstSeenAtMs fix fixes flags followsUp followsUpdates forbiddenTargets freeBytes freeze from fromMinute gate gateway
+gid givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance
+hadEmptyPlan hadNothingToDo handedOver handover hasCephServerPackages hasEnded hasExitedCleanly hasFailedToOpen hasHooks
+hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates
+hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel
+holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect
+indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway
+isCertain isCommandOnly isConfiguration isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt
+isDowngrade isEmptyGroup isEqual isErasureCoded isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand
+isKernel isKexecOff isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isOnHold
+isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering isRegex
+isRejectedInstall isRemainingWork isRequestQueued isRollback isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault
+isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnknown isUnresponsive isUp isUpdateBlamed isVoting isWait
+isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel keptRunning kernel kernelBefore
+kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lacks lacksAgent
+lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs
+lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level lines linkMbit links
+listed listedAtMs listsFetchedAtMs live loadState loaded loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS
+lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers
+mayHaveAlerted mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode
+migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model
+module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named names
+namesCves naturallySorted nearlyFull needRestart needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer
+newest nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted
+notStartedAgain note notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa
+onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp
+ourUnits out outOfSupport outcome outcomes outdatedInMemory output outstanding overrides ownNode owner package packageManager
+packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause paused pausedAtMs
+pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed
+placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports precheck precondition present
+preventsSuccess priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy
+purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError
+reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
+rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
+refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
+remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
+requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode
+result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes
+row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled
+scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo
+seq series served server serverLocations serverTasks servers service services set settings settled severity sha256 share shared
+shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
+singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots
+soak source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS
+startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids
+stopping storage storageServers storages stranded strict stuck subState subject subjects subscribed suite summary supportEnd
+supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
+thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
+toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
+uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
+unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
+unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
+unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
+updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedShares user
+usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs
+votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays wave web weeks
+wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work
+workloads worsening wrong zfs zfsPools
 `;
