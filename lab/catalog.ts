@@ -106,7 +106,7 @@ export const proofCatalog = {
     cost: { minutes: 3 },
   },
   compose: {
-    usage: 'DEB',
+    usage: 'DEB [--only NAME,...]',
     summary: 'the Compose recipe with a real Docker engine and registry: new, unchanged, missing, built, unhealthy and crashing images',
     variants: [['trixie']],
     cost: { minutes: 20, cores: 0.25, memoryGib: 2 },

@@ -86,6 +86,7 @@ async function main(): Promise<number> {
 function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
+  if (command === 'compose') return true;
   if (command === 'applications') return only.every((name) => Object.hasOwn(applicationCases, name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }

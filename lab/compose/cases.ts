@@ -128,4 +128,18 @@ docker compose run --detach --name by-hand db && cd /opt/down && docker compose 
     boots: 2,
     containers: { 'till-app-1': ['running 1', 'a service that keeps crashing gets its old image back'] },
   },
+  150: {
+    name: 'options',
+    images: { app: scripts.serve, same: scripts.serve, job: scripts.job },
+    newImages: { app: scripts.serve },
+    projects: { edited: { app: service('app') }, current: { app: service('same'), job: image('job') } },
+    prepare: 'sed -i s/unless-stopped/always/ /opt/edited/compose.yaml',
+    reported: /options.*declined.*edited-app-1 was started with other settings.*--force-recreate/,
+    boots: 1,
+    containers: {
+      'edited-app-1': ['untouched', 'a project whose file was edited after its start is declined'],
+      'current-app-1': ['untouched', 'a project without a new image is not recreated'],
+      'current-job-1': ['untouched', 'its one-shot container does not run again'],
+    },
+  },
 };

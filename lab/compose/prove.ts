@@ -2,7 +2,8 @@
  * The `compose` proof lets the installed proxroll run the recipe `docker-compose` in guests with a real Docker engine.
  *
  * A container that stays unhealthy must fail its guest, unless it was unhealthy before, and a crashing one must be rolled back. Five
- * updates must leave no old image, and a replaced engine must be restarted. `cases.ts` has the projects.
+ * updates must leave no old image, and a replaced engine must be restarted. `cases.ts` has the projects, and
+ * `start-options.ts` those that were not started with a plain `up`. `--only` takes the names of guests.
  */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -24,6 +25,7 @@ import { composeCases, type ComposeCase, type ExpectedContainer } from './cases.
 import { verifyLaterRuns } from './later-runs.ts';
 import { DockerGuest, type Container } from './docker-guest.ts';
 import { dockerPackages } from './packages.ts';
+import { verifyStartOptions } from './start-options.ts';
 
 interface PreparedGuest {
   readonly guest: DockerGuest;
@@ -31,13 +33,18 @@ interface PreparedGuest {
   readonly before: ReadonlyMap<string, Container>;
 }
 
-export async function proveCompose(labRun: LabRun, { deb }: LabRequest): Promise<readonly Verdict[]> {
+export async function proveCompose(labRun: LabRun, { deb, only }: LabRequest): Promise<readonly Verdict[]> {
+  const names = Object.values(composeCases).map(({ name }) => name);
+  assert(
+    only.every((name) => names.includes(name)),
+    `--only takes: ${names.join(', ')}`,
+  );
+  const cases = Object.entries(composeCases).filter(([, { name }]) => only.length === 0 || only.includes(name));
   // Debian 12 has no Compose plug-in.
   const suite = 'trixie';
   printHeading(`the Compose recipe with a real Docker engine, ${suite}`);
   const cluster = await LabCluster.make({ suite, nodes: 1, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const cases = Object.entries(composeCases);
   const specs = cases.map(([vmid, { name }]) => [vmid, { on: 'pve1', name, kind: 'lxc', memoryBytes: 512 * MiB }] as const);
   const world = await attachSimulatedCluster(cluster, Object.fromEntries(specs));
   const layers = await buildMachineLayers(await prepareBaseFileSystem(suite, await prepareTools(), dockerPackages), cluster, labRun);
@@ -64,9 +71,10 @@ export async function proveCompose(labRun: LabRun, { deb }: LabRequest): Promise
   const report = (await captureAsOperator(cluster, 'proxroll report')).stdout.replaceAll(/\s+/g, ' ');
   const verdicts = [createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`])];
   for (const prepared of guests) verdicts.push(...(await verifyComposeGuest(prepared, report)));
-  const unpulled = guests.find(({ expected }) => expected.name === 'unpulled');
-  assert(unpulled !== undefined);
-  verdicts.push(...(await verifyLaterRuns(unpulled.guest, cluster)));
+  for (const { guest, expected } of guests) {
+    if (expected.name === 'unpulled') verdicts.push(...(await verifyLaterRuns(guest, cluster)));
+    if (expected.name === 'options') verdicts.push(...(await verifyStartOptions(guest)));
+  }
   const versions = await guests[0]?.guest.run('dpkg-query --show docker.io docker-compose docker-buildx docker-registry containerd runc');
   printSection('versions', versions ?? '');
   printSection('obligations', formatVerdicts(verdicts));

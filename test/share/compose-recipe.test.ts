@@ -16,14 +16,29 @@ after(() => rmSync(root, { recursive: true }));
 
 /**
  * The file `containers` holds one line of containers for the time before `up`, and one for each inspection after it. The last one repeats.
- * `up` replaces `image` with `new-image`, and fails once with the text of `up-error`.
+ * `up` replaces `image` with `new-image`, and fails once with the text of `up-error`. `projects` has the labels of the containers, `started-with`
+ * their hashes and volumes, and `config` the resolved configuration. A service's hash is its lines of that without spaces.
  */
 const docker = `#!/bin/sh
+if [ "$1" = compose ]; then
+  shift
+  while case $1 in --project-* | --file | --env-file) ;; *) false ;; esac; do options="$options$1=$2;"; shift 2; done
+  [ "$1" != up ] || echo "options $options" >>calls
+  set -- compose "$@"
+fi
 echo "$*" >>calls
 case $* in
 $FAILING) exit 1 ;;
 'compose config --services') printf '%s\\n' app db setup ;;
 'compose --profile * config --services') printf '%s\\n' app db setup extra ;;
+'compose version --short') cat version ;;
+'compose config -- '*) cat config ;;
+*' config --hash '*) echo "app $(sed -n '/^volumes/q; /^    /p' | tr -d ' \\n')" ;;
+'ps '*label=*) echo 426cc8b430d4 ;;
+'inspect '*working_dir*) sed "s,FOLDER,$PWD,g" projects ;;
+'inspect '*config-hash*) cat started-with ;;
+'inspect '*.Config.Image*) echo "app $(cat image)" ;;
+'image inspect --format {{.Id}} app') cat new-image ;;
 'compose ps '*) if grep -q . containers; then cat image; fi ;;
 'compose up '*)
   sed -i '1{$!d}' containers; touch started; cp new-image image
@@ -35,9 +50,27 @@ $FAILING) exit 1 ;;
 esac
 `;
 
+const config = 'services:\n  app:\n    image: app\n';
+const defaultFiles = {
+  config,
+  version: '2.26.1',
+  projects: 'app|FOLDER|FOLDER/compose.yaml|\n',
+  'compose.yaml': config,
+  'started-with': 'app image:app /app-1 c1 app_data \n',
+};
+
 function createProject(rounds: readonly string[], files: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(join(root, 'case-'));
-  const all = { docker, sleep: '#!/bin/sh\n', calls: '', containers: `${rounds.join('\n')}\n`, image: 'v1', 'new-image': 'v2', ...files };
+  const all = {
+    docker,
+    sleep: '#!/bin/sh\n',
+    calls: '',
+    containers: `${rounds.join('\n')}\n`,
+    image: 'v1',
+    'new-image': 'v2',
+    ...defaultFiles,
+    ...files,
+  };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(folder, name), text, { mode: 0o755 });
   return folder;
 }
@@ -204,4 +237,65 @@ for (const [program, exitCode] of [
       [result.exitCode, result.changes.length === 0, existsSync(join(project, 'reboot-required'))],
       [exitCode, declines, declines],
     );
+  });
+
+test('starts nothing if no image has changed', async () => {
+  const project = createProject([`${running},/setup-1 0 setup exited 0 none no`], { image: 'v2' });
+  assert.deepEqual(await runIn(project), { exitCode: 0, lastLine: 'nothing was changed', changes: ['pull --quiet -- app setup'] });
+});
+
+for (const [title, projects, expected] of [
+  [
+    'the files of its newest container, in their order',
+    'shop|FOLDER|FOLDER/compose.yaml,/my files/b.yaml|/a.env,/b.env\nshop|FOLDER|FOLDER/compose.yaml|',
+    ['--env-file=/a.env;--env-file=/b.env;--file=./compose.yaml;--file=/my files/b.yaml;--project-name=shop;--project-directory=.;'],
+  ],
+  ['its own directory', 'app|/srv|FOLDER/compose.yaml|', ['--file=./compose.yaml;--project-name=app;--project-directory=/srv;']],
+  [
+    'each of its names, and the default file if its own is gone',
+    'a|FOLDER|FOLDER/gone.yaml|\nb|FOLDER|FOLDER/gone.yaml|',
+    ['--project-name=a;--project-directory=.;', '--project-name=b;--project-directory=.;'],
+  ],
+  ['no option of a project in another folder, or in an unknown one', 'other|/srv|/srv/compose.yaml|/a.env\nold|||', ['']],
+] as const)
+  test(`recreates a project with ${title}`, async () => {
+    const project = createProject([running], { projects });
+    assert.equal((await runIn(project)).exitCode, 0);
+    assert.deepEqual(
+      listCalls(project, /(?<=^options ).*/gm).map((line) => line.replaceAll(project, '.')),
+      expected,
+    );
+  });
+
+const advice = 'put any variables from your shell into its env file, then repeat your "docker compose up -d" with --force-recreate';
+for (const [title, added] of [
+  ['other settings', '    user: nobody\n'],
+  ['another volume', 'volumes:\n  data:\n    name: app\n'],
+] as const)
+  test(`declines before the pull if the files give ${title}`, async () => {
+    assert.deepEqual(await runIn(createProject([running], { config: config + added })), { exitCode: 75, lastLine: advice, changes: [] });
+  });
+
+for (const [title, added, hash] of [
+  ['its own volume', 'volumes:\n  data:\n    name: app_data\n', ''],
+  ["another service's network", '    network_mode: service:vpn\n', 'network_mode:container:c2'],
+  ["another service's volumes", '    volumes_from:\n      - vpn:ro\n', 'volumes_from:-c2'],
+  ['a dependency that was ignored at its start', '    depends_on:\n      vpn: {}\n    user: www\n', 'user:www'],
+] as const)
+  test(`recognises a container with ${title}`, async () => {
+    const files = { config: config + added, 'started-with': `app image:app${hash} /app-1 c1 app_data \nvpn other /vpn-1 c2 \n` };
+    assert.equal((await runIn(createProject([running], files))).lastLine, 'containers were updated');
+  });
+
+for (const [title, files, exitCode] of [
+  ['only Compose has changed', { version: '5.5.1' }, 0],
+  ['Compose is the same', {}, 75],
+  ['a file has changed too', { version: '5.5.1', '.env': 'DATA=/srv' }, 75],
+  ['the container has changed too', { version: '5.5.1', image: 'by-hand' }, 75],
+] as const)
+  test(`exits with ${exitCode} for a hash that no longer matches if ${title}`, async () => {
+    const project = createProject([running]);
+    await runIn(project);
+    for (const [name, text] of Object.entries({ config: `${config}    bind: {}\n`, ...files })) writeFileSync(join(project, name), text);
+    assert.deepEqual([(await runIn(project)).exitCode, (await runIn(project)).exitCode], [exitCode, exitCode]);
   });
