@@ -55,6 +55,18 @@ test('keeps the downloads of a guest that was put on hold after its turn', async
   assert.deepEqual([await program.runs(), listCache(guest)], [0, ['grafana=2']]);
 });
 
+test('keeps the downloads of a doubtful guest', async () => {
+  const { program, guest } = await createSite({ services: ['grafana.service'] });
+  program.world.log.listen(({ event }) => {
+    if (event.type !== 'package.changed') return;
+    const services = guest.services.filter((unit) => unit !== 'grafana.service');
+    Object.assign(guest, { services, enabledServices: services });
+  });
+  await program.runs();
+  assert.match(program.log, /may not work as it did before/);
+  assert.deepEqual(listCache(guest), ['grafana=2']);
+});
+
 test('only warns if the downloads cannot be deleted', async () => {
   const { program, guest } = await createSite();
   program.onRunEvent = ({ type }) => {
