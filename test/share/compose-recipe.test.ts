@@ -33,7 +33,7 @@ $FAILING) exit 1 ;;
 'compose --profile * config --services') printf '%s\\n' app db setup extra ;;
 'compose version --short') cat version ;;
 'compose config -- '*) cat config ;;
-*' config --hash '*) echo "app $(sed -n '/^volumes/q; /^    /p' | tr -d ' \\n')" ;;
+*' config --hash '*) echo "app $(sed -n '/^volumes/q; /source:/d; /^    /p' | tr -d ' \\n')" ;;
 'ps '*label=*) echo 426cc8b430d4 ;;
 'inspect '*working_dir*) sed "s,FOLDER,$PWD,g" projects ;;
 'inspect '*config-hash*) cat started-with ;;
@@ -270,14 +270,14 @@ for (const [title, projects, expected] of [
 const advice = 'put any variables from your shell into its env file, then repeat your "docker compose up -d" with --force-recreate';
 for (const [title, added] of [
   ['other settings', '    user: nobody\n'],
-  ['another volume', 'volumes:\n  data:\n    name: app\n'],
+  ['another volume', '        source: data\nvolumes:\n  data:\n    name: app\n'],
 ] as const)
   test(`declines before the pull if the files give ${title}`, async () => {
     assert.deepEqual(await runIn(createProject([running], { config: config + added })), { exitCode: 75, lastLine: advice, changes: [] });
   });
 
 for (const [title, added, hash] of [
-  ['its own volume', 'volumes:\n  data:\n    name: app_data\n', ''],
+  ['its own volume beside an unused one', '        source: data\nvolumes:\n  data:\n    name: app_data\n  unused:\n    name: other\n', ''],
   ["another service's network", '    network_mode: service:vpn\n', 'network_mode:container:c2'],
   ["another service's volumes", '    volumes_from:\n      - vpn:ro\n', 'volumes_from:-c2'],
   ['a dependency that was ignored at its start', '    depends_on:\n      vpn: {}\n    user: www\n', 'user:www'],
