@@ -109,7 +109,7 @@ export const proofCatalog = {
     usage: 'DEB [--only NAME,...]',
     summary: 'the Compose recipe with a real Docker engine and registry: new, unchanged, missing, built, unhealthy and crashing images',
     variants: [['trixie']],
-    cost: { minutes: 20, cores: 0.25, memoryGib: 2 },
+    cost: { minutes: 25, cores: 0.25, memoryGib: 2 },
   },
   distributions: {
     usage: 'DEB',

@@ -299,3 +299,7 @@ for (const [title, files, exitCode] of [
     for (const [name, text] of Object.entries({ config: `${config}    bind: {}\n`, ...files })) writeFileSync(join(project, name), text);
     assert.deepEqual([(await runIn(project)).exitCode, (await runIn(project)).exitCode], [exitCode, exitCode]);
   });
+
+test('gives its advice if a file that the project was started with cannot be read', async () => {
+  assert.deepEqual(await runRecipe([running], '* config --services'), { exitCode: 75, lastLine: advice, changes: [] });
+});
