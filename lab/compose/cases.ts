@@ -124,7 +124,7 @@ docker compose run --detach --name by-hand db && cd /opt/down && docker compose 
     images: { app: scripts.serve },
     newImages: { app: scripts.crash },
     projects: { till: { app: service('app') } },
-    reported: /crashing.*container till-app-1 is not running.*the guest was rolled back to its snapshot/,
+    reported: /crashing.*container till-app-1 keeps crashing.*the guest was rolled back to its snapshot/,
     boots: 2,
     containers: { 'till-app-1': ['running 1', 'a service that keeps crashing gets its old image back'] },
   },
