@@ -1,4 +1,4 @@
-/** Checks that the HA manager cannot interfere with a rollback, and that the guest is handed back afterwards. */
+/** Checks that the HA manager cannot interfere with a rollback, and that the guest is handed back after that or a restart. */
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 
@@ -40,7 +40,11 @@ function findAbandonedGuest({ world, journal }: RunHistory): string | undefined 
     .join('\n');
   for (const { guest, sid, requested } of world.ha.services.all) {
     const title = formatGuestTitle(guest);
-    if (guest.ha?.state === 'ignored' || !events.some((event) => event.type === 'step.started' && event.step.endsWith(`/${title}/ha-off`)))
+    const steps = guest.kind === 'lxc' ? ['ha-off', 'restart'] : ['ha-off'];
+    if (
+      guest.ha?.state === 'ignored' ||
+      !events.some((event) => event.type === 'step.started' && steps.some((step) => event.step.endsWith(`/${title}/${step}`)))
+    )
       continue;
     if (requested === 'ignored' && !reported.includes(`ha-manager set ${sid} --state started`))
       return `${title} stays outside HA, but the run does not say how to hand it back`;

@@ -251,8 +251,6 @@ export interface StagePlan {
 export interface PlannedMachine extends MachinePlan {
   /** The reason why the machine needs a restart, if it does. */
   readonly restart?: string;
-  /** The list of changes that the plan shows if the guest is restarted by its node's reboot. It then replaces `plannedWork`. */
-  readonly getsWithNode?: readonly string[];
   /** True if the guest is rolled back automatically when its upgrade breaks it. */
   readonly mayRollBack?: true;
 }

@@ -42,9 +42,9 @@ test('restarts the guest although restart_for_fixes lets its fix wait', async ()
   assert.deepEqual([await program.runs(), countStops(program)], [0, 1]);
 });
 
-test('says that a container under HA is not restarted, and leaves no work', async () => {
+test('restarts a container under HA too', async () => {
   const program = await createProgram(always, { ha: { state: 'started' } });
-  assert.match(await runCommand(program, 'plan'), /reboot: always has no effect, because HA manages this container/);
-  assert.deepEqual([await program.runs(), countStops(program)], [0, 0]);
+  assert.match(await runCommand(program, 'plan'), /restart \(reboot: always\)/);
+  assert.deepEqual([await program.runs(), countStops(program)], [0, 1]);
   assert.doesNotMatch(await runCommand(program, 'status'), /restart is due/);
 });

@@ -127,11 +127,12 @@ test('a planned restart for a fix is dropped if none is set during a pause', asy
   assert.deepEqual(listStops(), []);
 });
 
-test('the fix of a container under HA is reported once, because it waits for the reboot of its node', async () => {
-  const { program, listWarnings } = await createProgram('', [], [library], { ha: {} });
+test('a container under HA restarts once for its fix, and is under HA afterwards', async () => {
+  const { program, show, listStops, listWarnings } = await createProgram('', [], [library], { ha: {} });
   await program.runs();
   await program.runs();
-  assert.equal(listWarnings().length, 1);
+  assert.deepEqual([listStops(), listWarnings(), program.world.ha.services.find('ct:120')?.requested], [[120], [], 'started']);
+  assert.match(await show('updates --refresh --json'), /"needRestart": ?0/);
 });
 
 test('the plan and the summary count the guests that leave for a reboot that only a fix needs', async () => {

@@ -73,6 +73,7 @@ export class Observations {
   /** These hold the worst sample of each machine. */
   readonly guestFixDays = new Map<string, Sample>();
   readonly guestRestartDays = new Map<string, Sample>();
+  readonly haContainerRestartDays = new Map<string, Sample>();
   readonly nodeFixDays = new Map<string, Sample>();
   readonly copies = new Map<string, Sample>();
 }

@@ -23,6 +23,7 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
     forbid('needless actions by a person', needlessActions),
     forbid('messages with no change and nothing new', listNoise(seen)),
     limitWorst('days that a guest lacks a security fix', seen.guestFixDays, 3),
+    limitWorst("days that an HA container's fix waits for a restart", seen.haContainerRestartDays, 3),
     limitWorst('snapshots and backups of ours for one guest', seen.copies, 2),
     forbid('backups of the owner lost', seen.lostBackups),
     forbid('false all-clears of status', listFalseAllClears(seen)),

@@ -42,21 +42,22 @@ export class WorldSampler {
   sampleFixes(): void {
     const { guests, nodes, timers } = this.life.world;
     for (const node of nodes) this.#sampleFix(node, this.seen.nodeFixDays);
-    for (const { inside, up, tags } of guests.all) {
+    for (const { inside, up, tags, kind, ha } of guests.all) {
       if (inside === undefined || tags.includes('frozen')) continue;
-      if (up) this.#sampleRestart(inside);
+      if (up) this.#sampleRestart(inside, this.seen.guestRestartDays);
+      if (up && kind === 'lxc' && ha !== undefined) this.#sampleRestart(inside, this.seen.haContainerRestartDays);
       if (up && inside.fileSystems['/']?.freeBytes !== 0) this.#sampleFix(inside, this.seen.guestFixDays);
       else this.#unpatchableAtMs.set(inside, timers.now());
     }
   }
 
-  #sampleRestart({ name, apt, bootedAtMs }: SimNode): void {
+  #sampleRestart({ name, apt, bootedAtMs }: SimNode, samples: Map<string, Sample>): void {
     const atMs = this.life.world.timers.now();
     const earlierMs = this.#restartDueSinceMs.get(name) ?? 0;
     const installTimes = [...apt.installedAtMs].flatMap(([library, ms]) => (library.startsWith('lib') ? [ms] : []));
     const sinceMs = Math.min(...[earlierMs, ...installTimes].filter((ms) => ms > bootedAtMs));
     this.#restartDueSinceMs.set(name, sinceMs);
-    keepWorst(this.seen.guestRestartDays, name, { atMs, value: Math.ceil((atMs - sinceMs) / dayMs), text: `${name} needs a restart` });
+    keepWorst(samples, name, { atMs, value: Math.ceil((atMs - sinceMs) / dayMs), text: `${name} needs a restart` });
   }
 
   #sampleFix(system: SimNode, samples: Map<string, Sample>): void {

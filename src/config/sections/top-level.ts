@@ -307,6 +307,8 @@ type WithRunPurpose = {
   readonly kernelPolicy?: KernelWaitPolicy;
   /** The only versions that may be installed. The engine sets this for a run under an approval. */
   readonly approvedVersions?: ApprovedVersions;
+  /** The machines whose own restart the approved plan rules out. */
+  readonly approvedWithoutRestart?: readonly string[];
   /** What `proxroll rollback` takes back. The engine sets this too. */
   readonly rollback?: Rollback;
   /** The named schedule whose settings have been applied. */

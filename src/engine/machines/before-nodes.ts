@@ -45,7 +45,7 @@ export function chooseEarlyGuestPatchMode(
   for (const update of verified.flatMap(listUpdates)) untried.delete(update);
   const sharesUntried = (other: MachinePlan) => other.node !== machinePlan.node && listUpdates(other).some((update) => untried.has(update));
   if (hasStep(machinePlan, 'restart')) return early.some(sharesUntried) ? 'whole' : 'split';
-  // Only the HA manager restarts this container, so it cannot be the canary for an update.
+  // Releases up to 0.7.0 planned no restart for an HA container, so it cannot be the canary for an update.
   return failed.some(sharesUntried) ? 'postponed' : 'split';
 }
 
@@ -80,7 +80,7 @@ export function markGuestsToPatchBeforeNodes(
     for (const machinePlan of early) {
       const isWhole = chooseEarlyGuestPatchMode(machinePlan, early, { verified, failed: [] }) === 'whole';
       if (isWhole) verified.push(machinePlan);
-      notes.set(machinePlan, isWhole ? notesByTurn.whole : hasStep(machinePlan, 'restart') ? notesByTurn.split : notesByTurn.splitUnderHa);
+      notes.set(machinePlan, isWhole ? notesByTurn.whole : notesByTurn.split);
     }
   }
   return scheduled.map((machinePlan) => withNote(machinePlan, notes.get(machinePlan)));
@@ -97,23 +97,19 @@ export function creditRestartByNodes(skipped: SkippedMachine, { nodePlans }: Pic
 const notesByTurn = {
   whole: 'restarts twice: first to test its update before other guests get it, and again when its node reboots',
   split: 'patched before the nodes, because patching its node restarts it anyway',
-  splitUnderHa:
-    'patched before the nodes; only the HA manager restarts this guest, so proxroll checks after the nodes are patched whether it was restarted',
   possible: 'may restart twice (when its node reboots and after its own upgrade)',
 } as const;
 
 function schedule(planned: PlannedMachine, methods: ReadonlyMap<number, EvacuationMethod>): MachinePlan {
-  const { restart, getsWithNode, mayRollBack: _, precheck, ...machinePlan } = planned;
+  const { restart, mayRollBack: _, precheck, ...machinePlan } = planned;
   const guest = machinePlan.steps[0]?.guest;
   const method = guest === undefined ? undefined : methods.get(guest.vmid);
   if (guest === undefined || method === undefined || !evacuationRestartsGuest(method, guest.kind)) return machinePlan;
   if (restart === undefined || precheck === undefined)
     return withNote(machinePlan, findOwnRestart(machinePlan)?.certainty === 'possible' ? notesByTurn.possible : undefined);
   const obstacle = findSplitObstacle(planned, method);
-  if (obstacle === undefined) return { ...machinePlan, plannedWork: getsWithNode ?? machinePlan.plannedWork, beforeNodes: true, precheck };
-  return hasStep(machinePlan, 'restart')
-    ? withNote(machinePlan, `restarts twice (when its node reboots and after its own upgrade), because ${obstacle}`)
-    : machinePlan;
+  if (obstacle === undefined) return { ...machinePlan, beforeNodes: true, precheck };
+  return withNote(machinePlan, `restarts twice (when its node reboots and after its own upgrade), because ${obstacle}`);
 }
 
 function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): string | undefined {
@@ -124,8 +120,7 @@ function findSplitObstacle(planned: PlannedMachine, method: EvacuationMethod): s
   if (planned.mayRollBack === true) return 'an automatic rollback is only possible shortly after the snapshot';
   if (evacuationNeedsTargetNode(method) && hasStep(planned, 'snapshot'))
     return 'the snapshot taken for its upgrade could keep it from migrating off its node';
-  if (hasStep(planned, 'close') && hasStep(planned, 'restart'))
-    return 'it would otherwise be unavailable to clients from its upgrade until its node reboots';
+  if (hasStep(planned, 'close')) return 'it would otherwise be unavailable to clients from its upgrade until its node reboots';
   return undefined;
 }
 

@@ -25,6 +25,7 @@ import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
 import { readApprovedPlan } from './approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isRestartStep } from '../machines/turn-progress.ts';
 
 /**
  * Returns a copy of the runtime that plans only approved versions, if this trigger needs an approval and has one.
@@ -32,9 +33,17 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
  * @param run - The run that is resumed. Once it has a plan, it has used up its approval, and that plan says what was approved.
  */
 export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger, run?: UnfinishedRun): Promise<Runtime> {
-  if (runtime.config.on_repository_change === 'continue') return runtime;
   const plan = await findApprovedPlan(runtime, trigger, run);
-  return plan === undefined ? runtime : { ...runtime, config: { ...runtime.config, approvedVersions: listApprovedVersions(plan) } };
+  if (plan === undefined) return runtime;
+  const versions = runtime.config.on_repository_change === 'continue' ? {} : { approvedVersions: listApprovedVersions(plan) };
+  return { ...runtime, config: { ...runtime.config, ...versions, approvedWithoutRestart: listMachinesWithoutRestart(plan) } };
+}
+
+function listMachinesWithoutRestart({ machines = [], skippedMachines }: Plan): readonly string[] {
+  return [
+    ...machines.filter(({ steps, lateRestart }) => lateRestart === undefined && !steps.some(isRestartStep)).map(({ node }) => node),
+    ...skippedMachines.filter(({ onlyNeedsRestart }) => onlyNeedsRestart === true).map(({ subject }) => subject),
+  ];
 }
 
 async function findApprovedPlan(

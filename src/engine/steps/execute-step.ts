@@ -60,7 +60,7 @@ export async function executeStep(
 
   if (state?.status !== 'in-flight') {
     const memo = await outsideDeadline(execution, () => waitForFirstAttempt(execution, recheck, remembered));
-    const preparation = omitUndefined({ isPreparing: execution.handler.preparesFirst });
+    const preparation = execution.handler.preparesFirst?.(step, context) === true ? { isPreparing: true as const } : {};
     await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo, ...preparation });
     return recordDone('ran', await attemptUntilDone(execution, memo, 'not-started', recheck));
   }

@@ -42,8 +42,8 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
    * @throws PauseError if the goal can never be reached.
    */
   probe(step: S, remembered: R, context: RunContext): Promise<StepProbeResult>;
-  /** Set if `run` begins with checks that may refuse. The step counts as begun only once `run` has journaled `step.acting`. */
-  readonly preparesFirst?: true;
+  /** True if `run` begins with checks that may refuse. The step counts as begun only once `run` has journaled `step.acting`. */
+  preparesFirst?(step: S, context: RunContext): boolean;
   /** Reads how far an unfinished step has got, when the run gives up on it. Returns `undefined` if that cannot be told. */
   readPartialResult?(step: S, remembered: R, context: RunContext): Promise<PartialStepResult | undefined>;
   /** The initial interval between probes, which defaults to one second. It grows during long waits. */

@@ -110,7 +110,7 @@ export type TemporaryChange =
       /** True while the HA manager only ignores the guest, which has not been shut down. */
       readonly keepsRunning?: true;
     })
-  /** HA ignores the guest `node` during its rollback. `back` is the step that hands it back. */
+  /** HA ignores the guest `node` during its rollback or restart. `back` is the step that hands it back. */
   | (NodeChangeBase<'ha-ignored'> & { readonly sid: string; readonly back: MachineStep; readonly precondition?: string })
   /** The HA manager moved the guest and will not move it back, because failback is disabled or the run requested the move. */
   | GuestChangeBase<'ha-moved'>
@@ -279,7 +279,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   'ha-ignored': {
     name: ({ node }) => `${node} ignored by HA`,
-    text: ({ node }) => `${node} was taken out of HA for its rollback`,
+    text: ({ node }) => `${node} was taken out of HA`,
     byHand: ({ sid }) => `ha-manager set ${sid} --state started`,
   },
   closed: {

@@ -92,7 +92,7 @@ async function inspectMachineForPlan(
     return { machine, inspection };
   const { pending, kernels } = inspection;
   // A restart that is due anyway activates every fix.
-  if (listMachineRestartReasons(pending, listReasonsToRestart(inspection, config), machine.guest?.kind, kernels).length > 0)
+  if (listMachineRestartReasons(pending, listReasonsToRestart(inspection), machine.guest?.kind, kernels).length > 0)
     return { machine, inspection };
   const hostShell = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
   const learned = await runOrReturnSkipReason(machine.title, runtime, () =>
@@ -103,8 +103,8 @@ async function inspectMachineForPlan(
 }
 
 /** Returns why the machine is already due for a restart, without the security fixes that `restart_for_fixes` lets wait. */
-function listReasonsToRestart({ restart, observed }: PatchableMachineInspection, config: Runtime['config']): readonly string[] {
-  return observed?.awaitsNextRestart === true && !restartsGuestsForFixes(config) ? [] : valueOrDefault(restart, []);
+function listReasonsToRestart({ restart, observed }: PatchableMachineInspection): readonly string[] {
+  return observed?.awaitsNextRestart === true ? [] : valueOrDefault(restart, []);
 }
 
 /** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
@@ -261,7 +261,7 @@ async function planStage(
     const cleanUp = getGuestCleanUpMode(runtime.config);
     const input = {
       ...inspection,
-      restart: listReasonsToRestart(inspection, runtime.config),
+      restart: listReasonsToRestart(inspection),
       restartsForFixes: restartsGuestsForFixes(runtime.config),
       snapshot,
       needed: sharedServices,
@@ -306,7 +306,9 @@ async function planStage(
   for (const { machine, inspection } of inspected) {
     const subject = machine.title;
     const plan =
-      inspection.kind === 'skipped' ? inspection.reason : await runOrReturnSkipReason(subject, runtime, () => planOne(machine, inspection));
+      inspection.kind === 'skipped'
+        ? inspection.reason
+        : await runOrReturnSkipReason(subject, runtime, () => planOne(limitToApprovedRestart(machine, runtime.config), inspection));
     if ('why' in plan) skipped.push({ subject, ...plan });
     else machines.push(plan);
   }
@@ -320,6 +322,14 @@ const withoutInstalling = { pending: emptyPackageSet, snapshot: false, cleanUp: 
 
 function withoutUpdateCommand({ settings: { update: _, ...settings }, ...machine }: MachineToPatch): MachineToPatch {
   return { ...machine, settings };
+}
+
+/** Releases up to 0.7.0 restarted no HA container. An approval that they stored still covers the rest of the plan. */
+function limitToApprovedRestart(machine: MachineToPatch, { approvedWithoutRestart = [] }: Config): MachineToPatch {
+  const { guest, title } = machine;
+  return guest?.kind === 'lxc' && guest.ha !== undefined && approvedWithoutRestart.includes(title)
+    ? { ...machine, lacksRestartApproval: true }
+    : machine;
 }
 
 function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined): SkipReason {

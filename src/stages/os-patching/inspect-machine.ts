@@ -65,7 +65,7 @@ import {
   type ObservedUpdates,
 } from './inspection.ts';
 import { findFullBootPartition, readDiskShortage } from './disk-space.ts';
-import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
+import { listDueRestartReasons } from './plan-machine.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
 import { countPendingUpdates, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
@@ -207,7 +207,7 @@ async function inspectReachableMachine(
   });
   const systemReasons = listDueRestartReasons(facts.value, guest?.kind);
   const restart = listRestartReasons(systemReasons, unusedFixes);
-  const awaitsNextRestart = isRestartOnlyForFixes(systemReasons, unusedFixes) && doFixesAwaitNextRestart(guest, config);
+  const awaitsNextRestart = isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config);
   // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
   // security`, the selection may include packages from the next release without including the package that carries the release number.
   const offered = [...pending.changes, ...available.changes, ...(available.withheld ?? [])];

@@ -16,6 +16,8 @@ import type { Host } from '../../ports/shell.ts';
 import { getGuestCommandTarget } from '../../engine/machines/guest-host.ts';
 
 export interface MachineToPatch {
+  /** True if the run follows an approved plan that rules this machine's restart out. */
+  readonly lacksRestartApproval?: true;
   /** The name under which steps and reports show the machine. */
   readonly title: string;
   /** The hostname by which other machines may refer to this machine. */

@@ -17,7 +17,6 @@ import type { StorageDependentGuest, MachineStep, PackageManager } from '../../m
 import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
-import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { planUpdateCommand } from '../../model/plan/update-command.ts';
 import { listPackageNotes } from '../../model/packages/rejection-text.ts';
 import { describePackageCount } from '../../model/plan/package-changes.ts';
@@ -199,28 +198,24 @@ export function planMachinePatching(
     ...(tool === 'apk' && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
   ];
   const isRequested = settings.reboot === 'always' && changesSoftware && required.length === 0;
-  const due = isRequested && !isHaManagedContainer(machine) ? [rebootAlwaysReason] : required;
-  const isLeftToHa = isHaManagedContainer(machine) && due.length > 0;
-  const skipsRestart = isLeftToHa || settings.reboot === 'never';
-  const reasons = skipsRestart ? [] : due;
+  const due = isRequested ? [rebootAlwaysReason] : required;
+  const blocker = findRestartBlocker(machine);
+  const mayRestart = blocker === undefined;
+  const reasons = mayRestart ? due : [];
   if (!changesSoftware && reasons.length === 0) return undefined;
   const getsAgent = lacksAgent && reasons.length > 0;
   const removesUnattended = isUnattended && unattended === 'remove';
   const commandOnly = settings.upgrade === 'command' ? { isCommandOnly: true as const } : undefined;
   const cleansUp =
     tool === 'apt' && commandOnly === undefined && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
-  const mayRestart = findRestartBlocker(machine) === undefined;
   const causes = due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
   const restartCauses = causes.filter(({ kind }) => restartsForFixes || (kind !== 'security-fix' && kind !== 'unread-changelog'));
   const fixes = causes.filter(({ kind }) => kind === 'security-fix');
   const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
-  // Its node's reboot is the only restart that a container under HA gets, so it should have its fixes by then.
-  const plannedRestart = due.length > 0 ? due.join('; ') : isHaManagedContainer(machine) ? lateReason : undefined;
   const notes = [
     ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
     ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
     ...(updateCommand === undefined ? [] : listCommandOnlyNotes(machine)),
-    ...(isRequested && isHaManagedContainer(machine) ? ['reboot: always has no effect, because HA manages this container'] : []),
     ...listPackageNotes(pending),
     ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
     ...(reclaimable === undefined
@@ -261,7 +256,7 @@ export function planMachinePatching(
   return {
     stage,
     node,
-    ...(plannedRestart === undefined || settings.reboot === 'never' ? {} : { restart: plannedRestart }),
+    ...(reasons.length === 0 ? {} : { restart: reasons.join('; ') }),
     ...(wave === undefined ? {} : { wave }),
     ...(needed.length === 0 ? {} : { alone: true }),
     ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
@@ -308,24 +303,16 @@ export function planMachinePatching(
     plannedWork: [
       ...changes,
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
-      ...(skipsRestart && due.length > 0
-        ? [`a restart is needed but will be skipped (${due.join('; ')}): ${findRestartBlocker(machine) ?? ''}`]
-        : []),
+      ...(!mayRestart && due.length > 0 ? [`a restart is needed but will be skipped (${due.join('; ')}): ${blocker}`] : []),
     ],
-    ...(isLeftToHa ? { getsWithNode: [...changes, `restart (${due.join('; ')})`] } : {}),
     ...(hasSet ? { set: pending } : {}),
   };
 }
 
 /** Returns why proxroll may not restart the machine, or `undefined` if it may. */
 export function findRestartBlocker(machine: MachineToPatch): string | undefined {
-  if (isHaManagedContainer(machine)) return 'HA manages this container';
-  return machine.settings.reboot === 'never' ? 'reboot is set to never' : undefined;
-}
-
-/** Returns whether unused security fixes are meant to wait. Those of a container under HA wait for the next reboot of its node. */
-export function doFixesAwaitNextRestart(guest: GuestFacts | undefined, config: Config): boolean {
-  return !restartsGuestsForFixes(config) || isHaManagedContainer({ guest });
+  if (machine.settings.reboot === 'never') return 'reboot is set to never';
+  return machine.lacksRestartApproval === true ? 'the approved plan does not restart it' : undefined;
 }
 
 /** Explains why a machine for which nothing is planned is not up to date: it needs a restart that it does not get, or that is unknown. */
@@ -351,14 +338,6 @@ function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]):
   return (
     new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => kernelImagePattern.test(name))).size > 2
   );
-}
-
-/**
- * Returns whether the machine is a container that HA manages. proxroll does not restart such containers, because their shutdown goes
- * through the HA manager, which may start the container again too early.
- */
-function isHaManagedContainer({ guest }: { readonly guest?: GuestFacts | undefined }): boolean {
-  return guest?.kind === 'lxc' && guest.ha !== undefined;
 }
 
 /**

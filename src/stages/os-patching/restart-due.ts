@@ -16,7 +16,7 @@ import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
 import { emptyPackageSet } from '../../model/packages/package-set.ts';
 import { isRestartOnlyForFixes, listRestartReasons, selectInstalledFixes, type RestartNeed } from '../../model/restart-need.ts';
-import { knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
+import { knownValue, mapQueryResult } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
@@ -25,7 +25,7 @@ import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '.
 import { readRebootRequests } from './clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
-import { doFixesAwaitNextRestart, listDueRestartReasons } from './plan-machine.ts';
+import { listDueRestartReasons } from './plan-machine.ts';
 
 /**
  * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
@@ -62,11 +62,10 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
     readFacts: nonApt?.readPackagesInUse,
   });
   const { config } = context.runtime;
-  const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.node, context.state()).changes;
-  const named = doFixesAwaitNextRestart(guest, config)
-    ? mapQueryResult(unusedFixes, (names) => selectInstalledFixes(names, installed))
-    : unusedFixes;
+  const named = restartsGuestsForFixes(config)
+    ? unusedFixes
+    : mapQueryResult(unusedFixes, (names) => selectInstalledFixes(names, installed));
   return {
     reasons: unwrapQueryResultOrThrow(listRestartReasons(systemReasons, named)),
     isDeferred: isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config),

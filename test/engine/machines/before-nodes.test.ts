@@ -68,7 +68,7 @@ test('verifies a shared package that the first guest did not get', () => {
   assert.equal(chooseEarlyGuestPatchMode(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
 });
 
-test('splits the turn of an HA container, unless its update has only failed so far', () => {
+test('splits the turn of an HA container that 0.7.0 planned, unless its update has only failed so far', () => {
   const ha = container(122, ['libc6=2'], underHa);
   const early = [first, second, ha];
   assert.equal(chooseEarlyGuestPatchMode(ha, early, nothingYet), 'split');
@@ -91,11 +91,10 @@ test('puts HA containers after the guests that can verify their update', () => {
 
 test('names the guest that restarts twice for the others', () => {
   assert.deepEqual(
-    schedule([{ ...first, note: 'it gets the agent' }, second, container(122, ['libc6=2'], underHa)]).map(({ note }) => note),
+    schedule([{ ...first, note: 'it gets the agent' }, second]).map(({ note }) => note),
     [
       'it gets the agent; restarts twice: first to test its update before other guests get it, and again when its node reboots',
       'patched before the nodes, because patching its node restarts it anyway',
-      'patched before the nodes; only the HA manager restarts this guest, so proxroll checks after the nodes are patched whether it was restarted',
     ],
   );
 });

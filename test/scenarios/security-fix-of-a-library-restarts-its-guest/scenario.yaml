@@ -29,6 +29,6 @@ expect:
   guests:
     120: { interruptions: 1 }
     121: { interruptions: 0 }
-    122: { interruptions: 0 }
+    122: { interruptions: 1 }
     123: { interruptions: 0 }
     124: { interruptions: 0 }

@@ -9,4 +9,4 @@ machines: { 192.0.2.6: { name: media, pending: [{ name: shop, from: 1.0-1, to: 1
 config:
   guests: { patch: { 120: web, 121: { name: db, reboot: never }, 122: ha } }
   machines: { media: { kind: linux, host: 192.0.2.6 } }
-expect: { run: finished, guests: { 120: { interruptions: 1 }, 121: { interruptions: 0 }, 122: { interruptions: 0 } } }
+expect: { run: finished, guests: { 120: { interruptions: 1 }, 121: { interruptions: 0 }, 122: { interruptions: 1 } } }

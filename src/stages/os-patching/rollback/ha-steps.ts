@@ -1,5 +1,5 @@
 /**
- * Takes a guest out of HA for its rollback, and hands it back once it runs again.
+ * Takes a guest out of HA for its rollback or restart, and hands it back once it runs again.
  *
  * `qm rollback` and `pct rollback` stop the guest without telling the HA manager, which would start it, count the lock as a failed start
  * and relocate it. With the state `ignored`, the manager drops the service, and `qm` and `pct` act directly. It later adopts the running
@@ -7,7 +7,12 @@
  */
 import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import {
+  createMachineStep,
+  createPauseOnTimeoutHandler,
+  type MachineStepHandler,
+  type StepProbeResult,
+} from '../../../engine/steps/step-handler.ts';
 import { StepNotStartedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { waitForDuration } from '../../../engine/steps/wait.ts';
 import { formatClearHaErrorHint, getHaServiceId } from '../../../model/guests/guest.ts';
@@ -45,7 +50,7 @@ function isManaged({ requested }: HaService): boolean {
 
 type IgnoredChange = Extract<TemporaryChange, { kind: 'ha-ignored' }>;
 
-function findIgnoredChange({ node }: MachineStep, context: RunContext): IgnoredChange | undefined {
+export function findIgnoredChange({ node }: MachineStep, context: RunContext): IgnoredChange | undefined {
   return context.state().temporaryChanges.find((change): change is IgnoredChange => change.kind === 'ha-ignored' && change.node === node);
 }
 
@@ -78,30 +83,40 @@ const stepTraits = {
   restoresNode: true,
 } as const;
 
+/** @throws PauseError if HA is not meant to run the guest, or has given up on it. */
+export async function requestHaRelease(
+  step: MachineStep,
+  context: RunContext,
+  createRefusal: (evidence: string) => PauseError,
+): Promise<void> {
+  const service = await readHaService(step, context);
+  const { sid, requested, state = 'queued' } = service;
+  if (!isManaged(service)) return;
+  if (requested !== 'started' || state === 'error') throw createRefusal(`its HA state is ${state === 'error' ? state : requested}`);
+  // The manager would forget a migration or recovery that is in progress.
+  if (state !== 'started') throw new StepNotStartedError(`the HA state of ${sid} is ${state}`);
+  const handBack = createMachineStep(getStepStageName(step), step.node, 'ha-on', handBackToHaHandler, 'undoing a temporary change');
+  const back = { ...handBack, id: `put-back/${step.node}/ha-on`, ...omitUndefined({ guest: step.guest }) };
+  await context.record({ type: 'change.made', change: { kind: 'ha-ignored', node: step.node, sid, back } });
+  await requestHaServiceStateChange(getLocalShell(context), sid, 'ignored');
+}
+
+export async function probeHaRelease(step: MachineStep, context: RunContext): Promise<StepProbeResult> {
+  const service = await readHaService(step, context);
+  if (isManaged(service)) return { yes: false, evidence: `HA still manages ${service.sid}`, again: true };
+  if (service.state !== undefined) return { yes: false, evidence: `the HA manager still lists ${service.sid}` };
+  await waitForDuration(lrmLagMs, context);
+  return context.stop.aborted ? { yes: false, evidence: 'its node may not have seen the change yet' } : { yes: true };
+}
+
 export const takeOutOfHaHandler = defineMachineStep(
   { ...stepTraits, awaited: 'the HA manager to release the guest' },
   {
     run: async (step, _memo, context) => {
-      const service = await readHaService(step, context);
-      const { sid, requested, state = 'queued' } = service;
-      if (!isManaged(service)) return;
       assertRollbackAllowed(step, context);
-      if (requested !== 'started' || state === 'error')
-        throw createRollbackRefusal(step, `its HA state is ${state === 'error' ? state : requested}`, context);
-      // The manager would forget a migration or recovery that is in progress.
-      if (state !== 'started') throw new StepNotStartedError(`the HA state of ${sid} is ${state}`);
-      const handBack = createMachineStep(getStepStageName(step), step.node, 'ha-on', handBackToHaHandler, 'undoing a temporary change');
-      const back = { ...handBack, id: `put-back/${step.node}/ha-on`, ...omitUndefined({ guest: step.guest }) };
-      await context.record({ type: 'change.made', change: { kind: 'ha-ignored', node: step.node, sid, back } });
-      await requestHaServiceStateChange(getLocalShell(context), sid, 'ignored');
+      await requestHaRelease(step, context, (evidence) => createRollbackRefusal(step, evidence, context));
     },
-    probe: async (step, _memo, context) => {
-      const service = await readHaService(step, context);
-      if (isManaged(service)) return { yes: false, evidence: `HA still manages ${service.sid}`, again: true };
-      if (service.state !== undefined) return { yes: false, evidence: `the HA manager still lists ${service.sid}` };
-      await waitForDuration(lrmLagMs, context);
-      return context.stop.aborted ? { yes: false, evidence: 'its node may not have seen the change yet' } : { yes: true };
-    },
+    probe: (step, _memo, context) => probeHaRelease(step, context),
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node) => `${node} was not rolled back, because the HA manager did not release it`,

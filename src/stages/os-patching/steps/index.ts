@@ -18,6 +18,7 @@ import { withGuestLock } from './guest-lock.ts';
 import { getRollbackTimeLeftMs } from '../rollback/rollback-facts.ts';
 import { handBackToHaHandler, takeOutOfHaHandler, withHaFailover } from '../rollback/ha-steps.ts';
 import { freeSpaceHandler } from './apt-cache.ts';
+import { withHaHandBack } from './ha-restart.ts';
 
 const nonAptHandlers = Object.fromEntries(
   nonAptDistributions.flatMap((system) => [
@@ -36,7 +37,7 @@ const sharedHandlers = {
   'update-app': withPoolCheck(runUpdateCommandHandler),
   agent: installGuestAgentHandler,
   'agent-device': withGuestLock(enableGuestAgentHandler),
-  restart: withGuestLock(restartMachineHandler),
+  restart: withGuestLock(withHaHandBack(restartMachineHandler)),
   'clean-up': cleanUpMachineHandler,
   'ha-off': withGuestLock(takeOutOfHaHandler, getRollbackTimeLeftMs),
   'ha-on': handBackToHaHandler,

@@ -13,7 +13,12 @@ import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-host
 import { readDependenciesDisruptedByRestart } from './dependencies.ts';
 import { locateStepGuest, getStepStartMs } from './guest-jobs.ts';
 import { readRestartNeed } from '../restart-due.ts';
-import { getListRecordedBeforePatching, defineMachineStep, getShellOnNodeHostingGuest } from './define-step.ts';
+import {
+  getListRecordedBeforePatching,
+  defineMachineStep,
+  getShellOnNodeHostingGuest,
+  refreshMachineConnectionTarget,
+} from './define-step.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
 import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
 import type { PowerGoal } from '../../pve/guest-decisions/power.ts';
@@ -24,6 +29,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertHaHasNotGivenUp } from '../rollback/ha-steps.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
+import { isHaContainer, releaseContainerFromHa } from './ha-restart.ts';
 
 /** The HA manager needs about this long to try a start, repeat it, and try another node. */
 const haStartAttemptsMs = 3 * 60_000;
@@ -132,9 +138,19 @@ export const restartMachineHandler = defineMachineStep(
       return hasRestarted ? { start: before, hasRestarted } : { start: bootId };
     },
     dependencies: (step, { start }, context) => readDependenciesDisruptedByRestart(step, start, context),
+    preparesFirst: isHaContainer,
     run: async (step, { start }, context) => {
-      if ((await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery))) !== start) return;
+      const hasRestarted = async (): Promise<boolean> =>
+        (await wrapQueryErrorAsStepNotStarted(runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery))) !== start;
+      if (await hasRestarted()) return;
       if (step.guest === undefined) return requestSelfReboot(step, start, context);
+      if (isHaContainer(step, context)) {
+        await releaseContainerFromHa(step, context);
+        // The HA manager may have moved the container just before it let go.
+        await wrapQueryErrorAsStepNotStarted(refreshMachineConnectionTarget(step, context));
+        if (await hasRestarted()) return;
+        await context.record({ type: 'step.acting', step: step.id });
+      }
       await requestPowerGoal(buildRestartGoal(step, context), context);
     },
     probe: (step, { start }, context) =>

@@ -25,7 +25,7 @@ export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEndin
   const temporaryChanges = listChangesToRevertAtPause(state, code, timeline);
   const managed = new Set(temporaryChanges.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
   const isDown = (change: TemporaryChange) => 'vmid' in change || (keepsNodeInHaMaintenance(change) && managed.has(change.node));
-  const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
+  const waits = (change: TemporaryChange) => ['guard', 'closed', 'ha-ignored'].includes(change.kind) || (!isEnding && isDown(change));
   // Stopped OSDs are always started again before the run pauses, unless their node is unreachable.
   const stoppedOsds =
     code === 'reboot.deadline' || code === 'host.silent' ? [] : state.temporaryChanges.filter(({ kind }) => kind === 'osds-stopped');
@@ -148,6 +148,8 @@ function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: 
       ('vmid' in change && mayBeDown(change) && stableNodes.has(getAwaitedMachine(change))) ||
       isBalancer(change) ||
       change.kind === 'guard' ||
+      // A container that was to restart gets its failover back. HA would disturb a rollback.
+      (change.kind === 'ha-ignored' && !state.waves.some(({ wave }) => wave === `undo:${change.node}`)) ||
       ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
         !changing.has(change.node) &&
         change.node !== awaitingRollback &&

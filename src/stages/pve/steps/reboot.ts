@@ -69,7 +69,7 @@ interface BeforeReboot {
 }
 
 export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
-  preparesFirst: true,
+  preparesFirst: () => true,
   // After a crash, the journaled boot ID is the only way to tell whether our reboot has happened.
   remember: async ({ id, node }, context) => {
     const { bootId } = preRebootStateCache.put(id, await readPreRebootState(node, context), context);
