@@ -33,6 +33,7 @@ export function listDkmsModuleFiles(node: SimNode): readonly string[] {
 export function formatProcModules(node: SimNode): string {
   const loaded = listDkmsModules(node).filter(({ kernels }) => kernels.includes(node.runningKernel));
   const rows = loaded.map(({ name }) => `${name.replaceAll('-', '_')} 655360 0 - Live 0x0000000000000000 (OE)\n`);
+  if (node.apt.installed.has('nvidia-kernel-dkms')) rows.push('nvidia 655360 0 - Live 0x0000000000000000 (POE)\n');
   return `kvm 1404928 1 kvm_intel, Live 0x0000000000000000\n${rows.join('')}`;
 }
 

@@ -15,7 +15,7 @@ import { packagesComparedBetweenNodes } from '../../../src/clients/apt/dpkg.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
 import type { NodeSpec, PackageSpec, PveMajor } from '../../world/spec.ts';
 import { getReservedArcBytes } from './memory.ts';
-import { buildPackageSpecs, listAbsentPackages } from './packages.ts';
+import { buildPackageSpecs, listAbsentPackages, formatLoadedModules } from './packages.ts';
 
 /** Receives a description, written for the user, of something that the copy does not reproduce. */
 export type CopyGapReporter = (text: string) => void;
@@ -149,6 +149,7 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
       ...buildAssumedFiles(name, facts, context.guests, missing),
       ...buildRequiredFiles(name, facts, missing),
       ...buildFastRebootFiles(facts),
+      ...((dkms ?? facts.loadedDrivers) === undefined ? {} : { '/proc/modules': formatLoadedModules(facts.loadedDrivers, dkms?.loaded) }),
       ...buildDkmsFiles(dkms, kernel?.installed ?? []),
     },
     clock: {
@@ -173,16 +174,13 @@ function buildDkmsPackages(dkms: DkmsFacts | undefined): Readonly<Record<string,
   ]);
 }
 
-/** The loaded modules, and for each DKMS module the installed kernels that lack it. */
+/** Lists for each DKMS module the installed kernels that lack it. */
 function buildDkmsFiles(dkms: DkmsFacts | undefined, kernels: readonly string[]): Readonly<Record<string, string>> {
   if (dkms === undefined) return {};
-  const { builds, loaded } = dkms;
+  const { builds } = dkms;
   const lacking = (name: string) =>
     kernels.filter((kernel) => !builds.some((item) => item.name === name && item.kernel === kernel && item.installed));
-  return Object.fromEntries([
-    ['/proc/modules', loaded.map((name) => `${name} 4096 0 - Live 0x0 (O)\n`).join('')] as const,
-    ...builds.map(({ name }) => [`/var/lib/dkms/${name}/make.log`, lacking(name).join('\n')] as const),
-  ]);
+  return Object.fromEntries([...builds.map(({ name }) => [`/var/lib/dkms/${name}/make.log`, lacking(name).join('\n')] as const)]);
 }
 
 /** One device that rules out a soft reboot is enough for the copy to boot like the real node. */

@@ -8,7 +8,8 @@ import { defaultKernelByPveMajor } from '../../hosts/node.ts';
 import { buildKernelPackageSpec, getKernelOfPackage } from '../../packages/apt-state.ts';
 import { portsByService } from '../../services/service-ports.ts';
 import type { GuestSpec, OsSpec, MachineSpec, PackageSpec, WorldSpec } from '../../world/spec.ts';
-import { buildPackageSpecs, listAbsentPackages } from './packages.ts';
+import { buildPackageSpecs, listAbsentPackages, formatLoadedModules } from './packages.ts';
+import { isDriverPackage } from '../../../src/model/packages/drivers.ts';
 
 export function addOperatingSystemsToWorld(
   world: WorldSpec,
@@ -70,6 +71,8 @@ function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | unde
     rebootRequired: [...dueRestart.rebootRequiredBy, ...dueRestart.unusedFixes],
     installedAfterBoot: dueRestart.changed,
   };
+  const hasDrivers = [...dueRestart.changed, ...pending.changes.map(({ name }) => name)].some(isDriverPackage);
+  const files = { ...buildProxyFile(system).files, ...(hasDrivers ? { '/proc/modules': formatLoadedModules(system.loadedDrivers) } : {}) };
   return {
     system: systemsByTool[tool],
     ...(kind === 'pbs' ? { product: kind, stores: { store: '' } } : kind === 'omv' ? { product: kind } : {}),
@@ -83,8 +86,8 @@ function buildOsSpec(system: InspectedSystem, kind: MachineConfig['kind'] | unde
       ...(system.isUnattended ? { 'unattended-upgrades': '1' } : {}),
       ...listAbsentPackages(pending),
     },
-    ...buildProxyFile(system),
     ...buildFullDisk(system),
+    ...(Object.keys(files).length === 0 ? {} : { files }),
   };
 }
 

@@ -11,6 +11,7 @@ import {
 import { matchesPattern } from '../../../src/model/packages/rejection.ts';
 import { placeholderCveIds } from '../../packages/apt-state.ts';
 import type { PackageSpec } from '../../world/spec.ts';
+import { getDriverName } from '../../../src/model/packages/drivers.ts';
 
 /** This is a typical size for a kernel package, because apt's simulation does not print sizes. */
 const kernelBytes = 110_000_000;
@@ -78,4 +79,9 @@ function buildSkippedPackageSpecs({ skipped }: PackageSet): readonly PackageSpec
     origin: 'Debian:stable',
     ...(index < (skipped?.unread?.count ?? 0) ? { changelog: 'unreachable' as const } : {}),
   }));
+}
+
+/** Returns a `/proc/modules` with the drivers of these packages, and further modules. */
+export function formatLoadedModules(drivers: readonly string[] = [], modules: readonly string[] = []): string {
+  return [...new Set([...modules, ...drivers.map(getDriverName)])].map((name) => `${name} 4096 0 - Live 0x0 (O)\n`).join('');
 }

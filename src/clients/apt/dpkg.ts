@@ -6,6 +6,7 @@ import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
+import { driverPackagePatterns } from '../../model/packages/drivers.ts';
 
 /** Returns the output of `dpkg --audit`, which is empty if all packages are fully installed. */
 export const dpkgAuditQuery: Query<string> = rawQuery(
@@ -148,7 +149,7 @@ export type PackageInstallTimes = Readonly<Record<string, number>>;
  * Upgrading one of these packages requires a reboot. Kernels are not listed, because they are checked by comparing the running kernel with
  * the one that would boot.
  */
-export const rebootRequiringPackagePatterns = [
+const corePackagePatterns = [
   'intel-microcode',
   'amd64-microcode',
   'pve-firmware',
@@ -161,9 +162,13 @@ export const rebootRequiringPackagePatterns = [
   'zfsutils-linux',
 ] as const;
 
-export function packageNeedsReboot(name: string): boolean {
-  return rebootRequiringPackagePatterns.some((pattern) =>
-    pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern,
+/** These wildcards cover every package for which `packageNeedsReboot` can be true. */
+export const rebootRequiringPackagePatterns = [...corePackagePatterns, ...driverPackagePatterns] as const;
+
+export function packageNeedsReboot(name: string, loadedDrivers: readonly string[] = []): boolean {
+  return (
+    loadedDrivers.includes(name) ||
+    corePackagePatterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
   );
 }
 

@@ -10,6 +10,7 @@ import type { CodeInUseFacts } from '../../model/cves/fix-state.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { listPackagesNewerThanInterpreter } from '../../model/cves/interpreters.ts';
+import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
 
 /** Returns `undefined` if the machine does not respond or its installed packages cannot be read. */
 export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFacts | undefined> {
@@ -24,12 +25,15 @@ export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFact
     });
     if (!installed.known) return undefined;
     const owners = loaded.known ? await findOwningPackages(hostShell, loaded.value.replaced) : loaded;
+    const changedSinceBoot = listPackagesChangedSinceBoot(times, nowMs, uptimeS);
+    const drivers = changedSinceBoot.known ? await readLoadedDrivers(hostShell, changedSinceBoot.value) : [];
     return {
       installed: installed.value,
       runningKernel,
-      changedSinceBoot: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
+      changedSinceBoot,
       outdatedInMemory: mapQueryResult(combineQueryResults({ owners, times, loaded }), (facts) => [
         ...facts.owners,
+        ...drivers,
         ...listPackagesNewerThanInterpreter(facts.times, facts.loaded.files),
       ]),
     };

@@ -54,6 +54,8 @@ export interface HostFacts {
   readonly bootOnce?: QueryResult<BootOnceSupport>;
   /** Missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
+  /** The packages whose kernel driver is loaded. */
+  readonly loadedDrivers?: readonly string[];
   /** Data about support for soft reboots and kexec. It is collected only if the configuration allows one of these reboot methods. */
   readonly fastRestarts?: FastRebootFacts;
   /** The packages listed in `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */

@@ -18,7 +18,7 @@ export interface CodeInUseFacts {
   readonly runningKernel: QueryResult<string>;
   /** The packages that were installed or upgraded since the machine booted. */
   readonly changedSinceBoot: QueryResult<readonly string[]>;
-  /** The packages whose old program, library or script a process may still have in memory. */
+  /** The packages whose old program, library, script or driver may still be in memory. */
   readonly outdatedInMemory: QueryResult<readonly string[]>;
 }
 
@@ -60,7 +60,7 @@ function isKernelFixRunning({ version }: CveFix, { installed, runningKernel, cha
 }
 
 /** Code that is loaded at boot does not appear in a process's memory map, so only a restart proves it is in use. */
-const invisibleInMemoryPattern = /microcode|firmware|^(zfs|grub|shim)|-dkms$/;
+const invisibleInMemoryPattern = /microcode|firmware|^(zfs|grub|shim)/;
 
 export function isInstalledVersionInUse(name: string, { changedSinceBoot, outdatedInMemory }: PackagesInUseFacts): boolean {
   if (changedSinceBoot.known && !changedSinceBoot.value.includes(name)) return true;

@@ -41,7 +41,7 @@ const fieldsByClass: Readonly<Record<Exclude<FieldClass, 'private'>, string>> = 
   setting: 'settings',
   node: 'manualNode only ownNode peers nodes.name tracks.node',
   package: `
-    aptHolds changedSinceBoot chosen except keptBack package packages phased rebootRequired removals unusedFixes
+    aptHolds changedSinceBoot chosen except keptBack loadedDrivers package packages phased rebootRequired removals unusedFixes
     ${listQualified(packageLists, 'name')}`,
   version: `
     badKernel expectedKernel installedVersion kernel kernelBefore pveVersion release replacesRejected trial.before version versions

@@ -90,9 +90,9 @@ async function inspectMachineForPlan(
   const inspection = await inspectMachineOrSkip(machine, cluster, history, runtime);
   if (inspection.kind === 'skipped' || inspection.tool !== 'apt' || inspection.commandOnly !== undefined || config.upgrade === 'none')
     return { machine, inspection };
-  const { pending, kernels } = inspection;
+  const { pending, kernels, loadedDrivers } = inspection;
   // A restart that is due anyway activates every fix.
-  if (listMachineRestartReasons(pending, listReasonsToRestart(inspection), machine.guest?.kind, kernels).length > 0)
+  if (listMachineRestartReasons(pending, listReasonsToRestart(inspection), machine.guest?.kind, kernels, loadedDrivers).length > 0)
     return { machine, inspection };
   const hostShell = { shell: ports.shell, host: getMachineConnectionTarget(machine, cluster, config) };
   const learned = await runOrReturnSkipReason(machine.title, runtime, () =>

@@ -83,6 +83,7 @@ import { readKernelSeriesChange } from './kernel-series.ts';
 import { limitToApprovedVersions } from '../../clients/apt/approved-updates.ts';
 import { explainSecurityOnlySkip } from './unmarked-updates.ts';
 import { withholdUpdates, type PatchHistory, type WithholdingInput } from './withhold-updates.ts';
+import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -205,7 +206,8 @@ async function inspectReachableMachine(
     ...trackPendingUpdates(available.changes),
     readFacts: nonApt?.readPackagesInUse,
   });
-  const systemReasons = listDueRestartReasons(facts.value, guest?.kind);
+  const loadedDrivers = await readLoadedDrivers(input.hostShell, [...changed, ...pending.changes.map(({ name }) => name)]);
+  const systemReasons = listDueRestartReasons({ ...facts.value, loadedDrivers }, guest?.kind);
   const restart = listRestartReasons(systemReasons, unusedFixes);
   const awaitsNextRestart = isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config);
   // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
@@ -227,6 +229,7 @@ async function inspectReachableMachine(
     fuseMounts,
     ...omitUndefined({ reclaimable: shortage?.reclaimable }),
     kernels,
+    loadedDrivers,
     // Systems without dpkg have no such scripts. If a request goes unnoticed, the restart is merely not announced.
     rebootRequesters: valueOrDefault(rebootRequesters, []),
     ...describeNetworkIdentity(machine.name, host, addresses, listeners),

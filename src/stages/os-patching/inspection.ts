@@ -25,6 +25,8 @@ export type MachineInspection =
       readonly dueRestart: DueRestartFacts;
       /** The installed packages that contain a kernel. */
       readonly kernels: readonly string[];
+      /** The packages whose kernel driver is loaded. */
+      readonly loadedDrivers?: readonly string[];
       /** The installed packages whose script may request a reboot. */
       readonly rebootRequesters: readonly string[];
       /** The pending packages whose changelog could not be fetched. Only planning fetches changelogs. */

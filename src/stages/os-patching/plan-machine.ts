@@ -54,10 +54,11 @@ export function filterPackagesNeedingRestart(
   names: readonly string[],
   kind: GuestFacts['kind'] | undefined,
   kernels: readonly string[] = [],
+  loadedDrivers: readonly string[] = [],
 ): readonly string[] {
   return names.filter(
     (name) =>
-      (isKernelImagePackage(name, kernels) || packageNeedsReboot(name) || nonDpkgRestartPattern.test(name)) &&
+      (isKernelImagePackage(name, kernels) || packageNeedsReboot(name, loadedDrivers) || nonDpkgRestartPattern.test(name)) &&
       !(kind === 'lxc' && hostKernelPattern.test(name)),
   );
 }
@@ -69,14 +70,16 @@ export interface RestartRequiredIndicators {
   /** The packages that were installed since the last boot. */
   readonly changed: readonly string[];
   readonly kernels: readonly string[];
+  /** The packages whose kernel driver is loaded. */
+  readonly loadedDrivers?: readonly string[];
 }
 
 /** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
 export function listDueRestartReasons(
-  { rebootRequiredBy, changed, kernels }: RestartRequiredIndicators,
+  { rebootRequiredBy, changed, kernels, loadedDrivers }: RestartRequiredIndicators,
   kind: GuestFacts['kind'] | undefined,
 ): readonly string[] {
-  const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
+  const since = filterPackagesNeedingRestart(changed, kind, kernels, loadedDrivers).filter((name) => !rebootRequiredBy.includes(name));
   return [
     ...(rebootRequiredBy.length === 0 ? [] : [describeRebootFlag(rebootRequiredBy)]),
     ...(since.length === 0 ? [] : [`${since.join(', ')} installed since the last boot`]),
@@ -93,11 +96,13 @@ export function listMachineRestartReasons(
   due: readonly string[],
   kind: GuestFacts['kind'] | undefined,
   kernels: readonly string[] = [],
+  loadedDrivers: readonly string[] = [],
 ): readonly string[] {
   const fresh = filterPackagesNeedingRestart(
     changes.map(({ name }) => stripArchitecture(name)),
     kind,
     kernels,
+    loadedDrivers,
   );
   return [...(fresh.length === 0 ? [] : [`new ${fresh.join(', ')}`]), ...due];
 }
@@ -126,6 +131,8 @@ export interface MachinePlanInput extends RestartCauseFacts, Protection {
   readonly restart: readonly string[];
   /** The installed packages that contain a kernel. */
   readonly kernels: readonly string[];
+  /** The packages whose kernel driver is loaded. */
+  readonly loadedDrivers?: readonly string[];
   /** False if a security fix alone does not make the machine restart. */
   readonly restartsForFixes?: boolean;
   /** The reasons why other machines depend on this machine, such as `it is a DNS server`. */
@@ -169,6 +176,7 @@ export function planMachinePatching(
     pending,
     restart,
     kernels,
+    loadedDrivers,
     snapshot,
     withoutSnapshot,
     backup,
@@ -193,7 +201,7 @@ export function planMachinePatching(
   const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
   const engineUpdates = listComposeEngineUpdates(settings.update, pending);
   const required = [
-    ...listMachineRestartReasons(pending, restart, guest?.kind, kernels),
+    ...listMachineRestartReasons(pending, restart, guest?.kind, kernels, loadedDrivers),
     // apk restarts no services.
     ...(tool === 'apk' && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
   ];

@@ -26,6 +26,7 @@ import { readRebootRequests } from './clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
+import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
 
 /**
  * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
@@ -53,6 +54,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
       rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
       changed: unwrapQueryResultOrThrow(changed),
       kernels: unwrapQueryResultOrThrow(kernels),
+      loadedDrivers: await readLoadedDrivers(hostShell, unwrapQueryResultOrThrow(changed)),
     },
     step.guest?.kind,
   );

@@ -45,7 +45,7 @@ const states: readonly (readonly [string, CveFix, CodeInUseFacts, CveFixState | 
   ['a later update waits for a restart', { ...library, state: 'running' }, facts({ libssl3: '3' }, inMemory), 'running'],
   ['the machine was rolled back', { ...library, state: 'running' }, facts({ libssl3: '1' }), 'pending'],
   ['its packages were removed', library, facts({ bash: '1' }), undefined],
-  ...['intel-microcode', 'pve-firmware', 'zfs-initramfs', 'nvidia-dkms'].map(
+  ...['intel-microcode', 'pve-firmware', 'zfs-initramfs'].map(
     (name) => [`${name} was upgraded since the boot`, fix([name]), facts({ [name]: '2' }), 'installed'] as const,
   ),
   ['the old kernel still runs', kernel, facts(kernels), 'installed'],

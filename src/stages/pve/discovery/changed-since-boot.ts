@@ -1,5 +1,5 @@
 /** Finds the packages of a node that were updated on disk after the running system loaded them. */
-import { listPackagesChangedSinceBoot, type PackageInstallTimes } from '../../../clients/apt/dpkg.ts';
+import { listPackagesChangedSinceBoot, packageNeedsReboot, type PackageInstallTimes } from '../../../clients/apt/dpkg.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { NodeUptime } from '../../../clients/linux/host.ts';
@@ -10,7 +10,7 @@ import { isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
 
 /**
  * A core library is listed if it was installed after user space last started, whether by a boot or a soft reboot. Microcode, firmware and
- * kernel modules are listed if they were installed after the kernel last started.
+ * loaded drivers are listed if they were installed after the kernel last started.
  */
 export async function readPackagesNeedingRestart(
   target: HostShell,
@@ -18,6 +18,7 @@ export async function readPackagesNeedingRestart(
   hostMs: QueryResult<number>,
   upFor: QueryResult<NodeUptime>,
   kernel: HostFacts['kernel'],
+  loadedDrivers: readonly string[],
 ): Promise<QueryResult<readonly string[]>> {
   const listSince = (start: 'kernelS' | 'programsS'): QueryResult<readonly string[]> =>
     listPackagesChangedSinceBoot(
@@ -27,7 +28,9 @@ export async function readPackagesNeedingRestart(
     );
   const programs = listSince('programsS');
   const changed = mapQueryResult(listSince('kernelS'), (names) =>
-    names.filter((name) => !isCoreLibraryPackage(name) || (programs.known && programs.value.includes(name))),
+    names.filter((name) =>
+      isCoreLibraryPackage(name) ? programs.known && programs.value.includes(name) : packageNeedsReboot(name, loadedDrivers),
+    ),
   );
   // A clock that was set back makes an install look younger than the boot. That only matters if no kernel calls for a reboot anyway.
   const hasNewKernel = kernel.known && kernel.value.expected !== kernel.value.running;

@@ -29,7 +29,7 @@ import {
   nodeUptimeQuery,
   type NodeUptime,
 } from '../../../clients/linux/host.ts';
-import { readDkmsModuleFacts } from '../clients/boot/dkms.ts';
+import { readDkmsModuleFacts, readLoadedDrivers } from '../../../clients/linux/dkms.ts';
 import { dmesgErrorsQuery, mergeKernelErrors, kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
 import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { buildKernelFacts, type KernelQueryResults, kernelQueries } from '../../../clients/linux/kernel.ts';
@@ -190,7 +190,11 @@ async function observeFacts(
   const isInstalled = (name: string) => installed.known && installed.value[name] !== undefined;
   const hasFastReboot = getNodeSettings(config, target.host.name).reboot_by !== 'normal';
   const kernelFacts = buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry });
-  const changed = await readPackagesNeedingRestart(target, installTimes, hostMs, upFor, kernelFacts);
+  const loadedDrivers = await readLoadedDrivers(
+    target,
+    [installed, installTimes].flatMap((list) => (list.known ? Object.keys(list.value) : [])),
+  );
+  const changed = await readPackagesNeedingRestart(target, installTimes, hostMs, upFor, kernelFacts, loadedDrivers);
   const kernelErrors = mergeKernelErrors(facts.kernelErrors, kernelBuffer);
   const [kernel, pinAge, upgrades, dkms, redundancy, competitors, restarts, fastRestarts, backupServer, unattended] = await Promise.all([
     addRollbackPin(target, kernelFacts, kernelPins),
@@ -216,6 +220,7 @@ async function observeFacts(
     kernelErrors,
     ...pinAge,
     changedSinceBoot: changed,
+    ...(loadedDrivers.length === 0 ? {} : { loadedDrivers }),
     tasks: filterTasksSinceBoot(active, hostMs, uptimeS),
     backups: buildBackupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),

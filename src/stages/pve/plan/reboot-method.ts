@@ -43,7 +43,7 @@ export function findSoftRebootBlocker(name: string, cluster: ClusterState, pendi
   const facts = getHostFacts(cluster, name);
   const updated = pendingPackages.changes
     .flatMap((change) => (change.from === undefined ? [] : [stripArchitecture(change.name)]))
-    .filter(packageNeedsReboot);
+    .filter((packageName) => packageNeedsReboot(packageName, facts.loadedDrivers));
   return findSoftRebootObstacle({
     facts,
     newKernel: findNewKernel(facts, pendingPackages),
@@ -79,8 +79,8 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
     changedSinceBoot?.known === true
       ? changedSinceBoot.value.filter((packageName) => !isUpdateActiveWithoutReboot(packageName, facts))
       : [];
-  const firmwarePackage = [...pendingPackages.changes.map((change) => stripArchitecture(change.name)), ...changed].find((packageName) =>
-    firmwarePackagePattern.test(packageName),
+  const firmwarePackage = [...pendingPackages.changes.map((change) => stripArchitecture(change.name)), ...changed].find(
+    (packageName) => firmwarePackagePattern.test(packageName) || facts.loadedDrivers?.includes(packageName) === true,
   );
   if (firmwarePackage !== undefined) return `${firmwarePackage} only takes effect with a normal boot`;
   const [driver] = unreadyDrivers.known ? unreadyDrivers.value : [];

@@ -23,7 +23,7 @@ export function predictRebootReasons(facts: HostFacts, set: PackageSet): readonl
   );
   return [
     ...kernels.map((version) => `kernel ${version} will be installed, ${formatRunningKernel(facts)} is running`),
-    ...listPackageRebootReasons(set),
+    ...listPackageRebootReasons(facts, set),
     ...(kernels.length === 0 ? listKernelRebootReasons(facts) : []),
     ...listNonKernelRebootReasons(facts),
   ];
@@ -114,13 +114,13 @@ export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: Packa
   return [
     ...listKernelRebootReasons(facts),
     ...listNonKernelRebootReasons(facts, names),
-    ...listPackageRebootReasons({ ...installed, changes }),
+    ...listPackageRebootReasons(facts, { ...installed, changes }),
   ];
 }
 
-function listPackageRebootReasons(set: PackageSet): readonly string[] {
+function listPackageRebootReasons({ loadedDrivers }: HostFacts, set: PackageSet): readonly string[] {
   return set.changes
-    .filter((change) => change.from !== undefined && packageNeedsReboot(stripArchitecture(change.name)))
+    .filter((change) => change.from !== undefined && packageNeedsReboot(stripArchitecture(change.name), loadedDrivers))
     .map((change) => `${change.name} ${change.from} → ${change.to}`);
 }
 

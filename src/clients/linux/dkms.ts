@@ -1,9 +1,11 @@
 /** Reads which kernel modules DKMS has built, and which modules are loaded. The output was checked against dkms 3.0.10 and 3.2.2. */
-import { commandTimeoutsMs, readOnlyCommand, splitCommandLineAtSpaces, type HostShell } from '../../../../clients/core/command.ts';
-import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
-import { runQueries, nonEmptyLines, matchOutputOrThrow, textQuery, type Query } from '../../../../clients/core/query.ts';
-import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../../model/cluster/boot.ts';
-import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
+import { commandTimeoutsMs, readOnlyCommand, splitCommandLineAtSpaces, type HostShell } from '../core/command.ts';
+import type { InstalledVersions } from '../apt/dpkg.ts';
+import { runQueries, nonEmptyLines, matchOutputOrThrow, textQuery, type Query } from '../core/query.ts';
+import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../model/cluster/boot.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { isDriverPackage, selectLoadedDrivers } from '../../model/packages/drivers.ts';
+import { stripArchitecture } from '../../model/packages/package-set.ts';
 
 /** Matches a line of `dkms status`. Shell syntax is rejected, because the names appear in commands suggested to the administrator. */
 const statusRow = /^(\w[\w.+-]{0,99})\/([\w.+~:-]{1,100})(?:, ([\w.+~-]{1,100}), \w{1,20})?: ([a-z-]{1,20})( \(.*)?$/;
@@ -73,4 +75,18 @@ export async function readDkmsModuleFacts(
   if (!loaded.known) return loaded;
   const headers = listKernelsWithHeaders(Object.keys(installed.value));
   return knownValue({ builds: builds.value, modules: modules.value, loaded: loaded.value, headers });
+}
+
+/**
+ * Returns those of the packages whose driver is loaded. If that cannot be read, every driver counts. A container has none, although it
+ * sees the modules of its node.
+ *
+ * @throws ShellError
+ */
+export async function readLoadedDrivers(target: HostShell, packages: readonly string[]): Promise<readonly string[]> {
+  const drivers = [...new Set(packages.map(stripArchitecture).filter(isDriverPackage))];
+  if (drivers.length === 0 || target.host.through?.kind === 'lxc') return [];
+  const { modules, loaded } = await runQueries(target, { modules: dkmsModulesQuery, loaded: outOfTreeModulesQuery });
+  // A machine with prebuilt modules lacks the folder of DKMS.
+  return loaded.known ? selectLoadedDrivers(drivers, { loaded: loaded.value, modules: valueOrDefault(modules, []) }) : drivers;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom } from '../../../../../sim/runtime/random.ts';
-import { dkmsModulesQuery, dkmsStatusQuery, outOfTreeModulesQuery } from '../../../../../src/stages/pve/clients/boot/dkms.ts';
-import { assertUnparsable, parsed } from '../../../../clients/command-results.ts';
+import { SeededRandom } from '../../../sim/runtime/random.ts';
+import { dkmsModulesQuery, dkmsStatusQuery, outOfTreeModulesQuery } from '../../../src/clients/linux/dkms.ts';
+import { assertUnparsable, parsed } from '../command-results.ts';
 
 /** dkms 3.0.10 and 3.2.2 printed these rows. */
 const rows = [
