@@ -29,6 +29,8 @@ export interface RestartNeed {
   readonly reasons: readonly string[];
   /** True if the only reasons are security fixes, and `restart_for_fixes` lets them wait. */
   readonly isDeferred: boolean;
+  /** The services that still run a program which this turn has replaced. They are no reason for a restart. */
+  readonly outdatedServices?: readonly string[];
 }
 
 /** Returns whether unused security fixes are the only reason for a restart. The parameters are those of `listRestartReasons`. */

@@ -23,8 +23,8 @@ import { simulatePct } from '../guests/pct.ts';
 import { simulateQm } from '../guests/qm.ts';
 import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
-import { loadedFilesScript } from '../../../src/clients/linux/loaded-code.ts';
-import { printLoadedFiles } from './loaded-code.ts';
+import { loadedFilesScript, serviceFilesScript } from '../../../src/clients/linux/loaded-code.ts';
+import { printLoadedFiles, printServiceFiles } from './loaded-code.ts';
 import { printChangelog } from '../packages/changelog.ts';
 import { aptTrialScript } from '../../../src/stages/pve/clients/release-upgrade/apt-trial.ts';
 import { simulateAptTrial } from '../packages/release-upgrade.ts';
@@ -53,6 +53,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
+  if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);
   if (flag === '-c' && script === readHookFilesScript) return printHookFiles(process);
   if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);

@@ -6,7 +6,7 @@
  */
 import type { LoadedFile } from '../../model/cves/interpreters.ts';
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
-import { matchOutputOrThrow, nonEmptyLines, rawQuery, type Query } from '../core/query.ts';
+import { matchOutputOrThrow, nonEmptyLines, rawQuery, textQuery, type CommandOutputOrigin, type Query } from '../core/query.ts';
 
 /**
  * Prints the time and the current tick, and defines two functions of a process's folder. `is_nested` recognises the processes of
@@ -20,6 +20,12 @@ const preamble = [
 ].join(' ');
 
 const tickMs = 10;
+
+/** Reads the preamble's line, and returns a function that converts a tick to the machine's time. */
+function parseClock(line: string, source: CommandOutputOrigin): (ticks: string) => number {
+  const [nowMs, nowTicks] = matchOutputOrThrow(line, /^(\d{12,15}) (\d{1,15})$/, 'the time', source);
+  return (ticks) => Number(nowMs) - (Number(nowTicks) - Number(ticks)) * tickMs;
+}
 
 /** Prints each mapped file that was replaced or may be an interpreter, with the start of the oldest process that has it. */
 export const loadedFilesScript = [
@@ -43,13 +49,49 @@ export const loadedFilesQuery: Query<LoadedFiles> = rawQuery(
     // A process may exit at any time. Any other error fails the query, because an unreadable process may be using old code.
     if (exitCode !== 0 || nonEmptyLines(stderr).some((line) => !/No such (file or directory|process)$/.test(line))) throw fail();
     const [header = '', ...lines] = nonEmptyLines(stdout);
-    const [nowMs, nowTicks] = matchOutputOrThrow(header, /^(\d{12,15}) (\d{1,15})$/, 'the time', source);
+    const toTimeMs = parseClock(header, source);
     const replaced: string[] = [];
     const files = lines.map((line): LoadedFile => {
       const [ticks, path, deleted] = matchOutputOrThrow(line, /^(\d{1,15}) (\/.*?)( \(deleted\))?$/, 'a file', source);
       if (deleted !== '' && /^\/(usr|lib|lib64|bin|sbin|opt)\//.test(path)) replaced.push(path);
-      return { path, sinceMs: Number(nowMs) - (Number(nowTicks) - Number(ticks)) * tickMs };
+      return { path, sinceMs: toTimeMs(ticks) };
     });
     return { replaced, files };
+  },
+);
+
+/**
+ * For the main process of each service, prints its executable if that was replaced, and the change time of each file among its arguments,
+ * which may be its script. Other arguments may be secrets, and stay on the machine. `find -H` follows a link to a script.
+ */
+export const serviceFilesScript = [
+  preamble,
+  '{ systemctl show --state=running --property=Id,MainPID "*.service"; echo; } | while IFS== read -r key value; do',
+  'case $key in Id) unit=$value; continue;; MainPID) process=/proc/$value; continue;; esac;',
+  'read_start "$process" || continue;',
+  '{ find "$process/exe" -lname "* (deleted)" -printf "replaced %l\\n";',
+  'tr "\\0" "\\n" < "$process/cmdline" | sed -nE "2,20{\\#^/(usr|opt|srv|var/www)/#p}" |',
+  'while read -r file; do find -H "$file" -maxdepth 0 -type f -printf "%C@ %p\\n"; done; } |',
+  'while read -r line; do printf "%s\\n" "$unit $start $line"; done;',
+  'done 2>/dev/null',
+].join(' ');
+
+export interface ServiceFile {
+  readonly unit: string;
+  readonly path: string;
+}
+
+/** Lists the executables and the files among the arguments that have changed since their service started. */
+export const changedServiceFilesQuery: Query<readonly ServiceFile[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.dpkg, 'sh', '-c', serviceFilesScript, 'service-files'),
+  (text, source) => {
+    const [header = '', ...lines] = nonEmptyLines(text);
+    const toTimeMs = parseClock(header, source);
+    return lines.flatMap((line): readonly ServiceFile[] => {
+      const pattern =
+        /^(\w[\w@:.\\-]{0,255}) (\d{1,15}) (replaced|[\d.]{1,30}) (\/[^\0]{1,4096}?)(?:\.dpkg-(?:new|tmp))?(?: \(deleted\))?$/;
+      const [unit, ticks, changed, path] = matchOutputOrThrow(line, pattern, 'a file of a service', source);
+      return changed === 'replaced' || Number(changed) * 1000 > toTimeMs(ticks) ? [{ unit, path }] : [];
+    });
   },
 );

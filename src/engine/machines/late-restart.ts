@@ -10,7 +10,7 @@ import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
 import { admitLateRestart } from '../../gates/plan-revision.ts';
-import type { MachinePlan } from '../../model/plan/plan.ts';
+import type { MachinePlan, SkipReason } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { formatManualRestartAdvice, formatStageRestartCommand, type RestartNeed } from '../../model/restart-need.ts';
 import { getAdmittedPlan } from '../planning/admit-revision.ts';
@@ -20,14 +20,20 @@ import { getPlannedMachine } from './planned-settings.ts';
 import { getStepStatus, isRestartStep } from './turn-progress.ts';
 import { getMachinePatchSteps, wasMachineReplannedAfterUpgrade } from './turn-steps.ts';
 import type { MachinePatchStage } from '../runtime.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
  * planned one that is no longer allowed.
  *
- * @returns True if the machine confirmed that it needs no restart.
+ * @returns The machine's answer, if it confirmed that it needs no restart.
  */
-export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
+export async function planRestartAfterUpgrade(
+  machinePlan: MachinePlan,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<RestartNeed | undefined> {
   const { node, lateRestart } = machinePlan;
   const state = context.state();
   const { rest } = getMachinePatchSteps(node, state);
@@ -36,18 +42,18 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
     // Releases up to 0.5.0 added the step without asking the admission gate.
     if (isForbidden || !isRestartAdmitted(node, context) || (await isPlannedRestartDeferred(machinePlan, stage, context)))
       await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest.filter((step) => !isRestartStep(step)) });
-    return false;
+    return undefined;
   }
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
-  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return false;
+  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return undefined;
   const need = await readNeed(machinePlan, stage, context);
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
-  if ('why' in need) return false;
+  if ('why' in need) return undefined;
   const { reasons, isDeferred } = need;
-  if (reasons.length === 0) return true;
+  if (reasons.length === 0) return need;
   if (!isDeferred && isRestartAdmitted(node, context))
     await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });
-  return false;
+  return undefined;
 }
 
 /** `restart_for_fixes` may have changed during a pause. */
@@ -68,7 +74,35 @@ export async function listPendingRestartNotes(
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly string[]> {
-  const need = await readNeed(machinePlan, stage, context);
+  return formatRestartNotes(await readNeed(machinePlan, stage, context), machinePlan, context);
+}
+
+/**
+ * Warns of the services that a verified machine without a restart still runs in their old version, and returns its restart notes.
+ *
+ * @param confirmed - The result of `planRestartAfterUpgrade`, which saves asking again.
+ */
+export async function reportOldCode(
+  machinePlan: MachinePlan,
+  confirmed: RestartNeed | undefined,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<readonly string[]> {
+  const need = confirmed ?? (await readNeed(machinePlan, stage, context));
+  const services = 'why' in need ? [] : (need.outdatedServices ?? []);
+  const subject = machinePlan.node;
+  const headline = `the update is not in use or verified in ${formatShortList(services)}, where the old program still runs`;
+  if (services.length > 0 && !context.state().warnings.some((old) => old.subject === subject && old.headline === headline))
+    await context.record({
+      type: 'warned',
+      subject,
+      headline,
+      advice: `on ${subject}: ${posixQuoteAll(['systemctl', 'restart', ...services])}`,
+    });
+  return formatRestartNotes(need, machinePlan, context);
+}
+
+function formatRestartNotes(need: RestartNeed | SkipReason, machinePlan: MachinePlan, context: RunContext): readonly string[] {
   if ('why' in need)
     return [
       `cannot determine whether it needs a restart: ${need.why}; next: proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,

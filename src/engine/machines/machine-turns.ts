@@ -13,7 +13,7 @@ import type { RunContext } from '../run-context.ts';
 import { CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { finishCancelledTurn } from './cancelled-turns.ts';
-import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart.ts';
+import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
@@ -261,13 +261,13 @@ async function runTurn(
   // hooks run and its silences end now.
   if (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))
     return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
-  const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
+  const confirmedNeed = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
   if (wasVerifiedWithoutRestart(node, context.state())) await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest });
   await runSteps(rest, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
-  const restartNotes = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
+  const restartNotes = rebooted ? [] : await reportOldCode(machinePlan, confirmedNeed, stage, context);
   // The plan is read again, because further packages may have been admitted during the turn.
   const admitted = findMachinePlan(node, context.state()) ?? machinePlan;
   await endRejectionsOfVerifiedGuest(admitted, context);

@@ -16,7 +16,7 @@ import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
 import { emptyPackageSet } from '../../model/packages/package-set.ts';
 import { isRestartOnlyForFixes, listRestartReasons, selectInstalledFixes, type RestartNeed } from '../../model/restart-need.ts';
-import { knownValue, mapQueryResult } from '../../model/query-result.ts';
+import { knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
@@ -27,6 +27,8 @@ import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
 import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
+import { changedServiceFilesQuery } from '../../clients/linux/loaded-code.ts';
+import { readOutdatedServices } from './outdated-services.ts';
 
 /**
  * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
@@ -47,8 +49,10 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   }
   const packageManager = machinePlan?.steps.find((planned) => planned.packageManager !== undefined)?.packageManager;
   const nonApt = nonAptDistributions.find(({ tool }) => tool === packageManager || steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
-  const { rebootRequiredBy, changed, kernels } =
-    nonApt === undefined ? await readDpkgFacts(hostShell) : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]) };
+  const { rebootRequiredBy, changed, kernels, serviceFiles } =
+    nonApt === undefined
+      ? await readDpkgFacts(hostShell)
+      : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]), serviceFiles: [] };
   const systemReasons = listDueRestartReasons(
     {
       rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
@@ -71,6 +75,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   return {
     reasons: unwrapQueryResultOrThrow(listRestartReasons(systemReasons, named)),
     isDeferred: isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config),
+    outdatedServices: await readOutdatedServices(hostShell, serviceFiles, installed),
   };
 }
 
@@ -81,17 +86,20 @@ export async function hasRestartedDuringTurn(step: MachineStep, context: RunCont
 }
 
 async function readDpkgFacts(hostShell: HostShell) {
-  const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(hostShell, {
+  const { mark, packages, times, nowMs, uptimeS, kernels, serviceFiles } = await runQueries(hostShell, {
     mark: rebootRequiredFileQuery,
     packages: rebootRequiredPackagesQuery,
     times: kernelAndRebootPackageInstallTimesQuery,
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
     kernels: kernelPackagesQuery,
+    serviceFiles: changedServiceFilesQuery,
   });
   return {
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
     kernels,
+    // No decision depends on these.
+    serviceFiles: valueOrDefault(serviceFiles, []),
   };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { loadedFilesQuery } from '../../../src/clients/linux/loaded-code.ts';
+import { changedServiceFilesQuery, loadedFilesQuery } from '../../../src/clients/linux/loaded-code.ts';
 import { assertProperty } from '../../support/property.ts';
 import { parsed } from '../command-results.ts';
 
@@ -29,6 +29,18 @@ test('reads any file name, however far the ticks are shifted', () => {
     fc.property(fc.string(), fc.nat(), (name, ticks) => {
       const { files } = parsed(loadedFilesQuery, `1800000000000 ${ticks + 100}\n${ticks} /opt/${name} (deleted)\n`);
       assert.deepEqual(files, [{ path: `/opt/${name}`, sinceMs: 1_799_999_999_000 }]);
+    }),
+  );
+});
+
+test('lists a replaced executable, and a script only if it is younger than its service', () => {
+  assertProperty(
+    fc.property(fc.stringMatching(/^[\w /-]{1,40}$/), (name) => {
+      const lines = [`a.service 0 replaced /${name} (deleted)`, `b@1.service 0 1799999100.5 /${name}`, `c.service 0 1799999099.5 /${name}`];
+      assert.deepEqual(parsed(changedServiceFilesQuery, header + lines.join('\n')), [
+        { unit: 'a.service', path: `/${name}` },
+        { unit: 'b@1.service', path: `/${name}` },
+      ]);
     }),
   );
 });
