@@ -227,7 +227,7 @@ const wordless = new Set([
   'diskSpaceQuery',
   'distroInfoQuery',
   'guestAgentSettingQuery',
-  ...['grubEnvVariableQuery', 'readDkmsModuleFacts', 'readBootKernelConfiguration'],
+  ...['grubEnvVariableQuery', 'readDkmsModuleFacts', 'readLoadedDrivers', 'readBootKernelConfiguration'],
   ...[
     'osdOkToStopQuery',
     'readCephFacts',

@@ -312,7 +312,7 @@ testTask('Update Arch Linux and openSUSE', {
   },
 });
 
-// A fix in a Perl package counts as running only after a restart.
+// A simulated library stays in memory until a restart.
 const sshFix: readonly PackageSpec[] = [{ name: 'libnet-ssh-perl', from: '1.0-1', to: '1.0-2', changelog: ['CVE-2024-6387'] }];
 
 testTask('Check that a CVE is fixed everywhere', {

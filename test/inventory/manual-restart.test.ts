@@ -30,7 +30,7 @@ test('a guest that no run restarts is shown with the command that does', async (
     await showUpdates(program, 'wiki'),
     /next run +includes it, but does not restart it for this; next: on pve2:\n +pct reboot 120\n/,
   );
-  assert.match(await showUpdates(program, 'shop'), /\n +pct reboot 121\n/);
+  assert.doesNotMatch(await showUpdates(program, 'shop'), /restart needed|pct reboot/);
   assert.match((await program.calls(['updates', 'wiki', '--json'])).out, /"manualRestartAdvice": "on pve2: pct reboot 120"/);
 
   const inventory = await readInventory(program.disk.open());

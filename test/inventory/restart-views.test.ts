@@ -30,7 +30,7 @@ async function drawCluster(seed: number) {
       ...(kind === 'qemu' ? { config: { agent: '1' } } : {}),
       ...(isHaManaged ? { ha: { state: 'started' } } : {}),
     };
-    const mayRestart = reboot !== 'never' && !(isHaManaged && kind === 'lxc');
+    const mayRestart = reboot !== 'never';
     return { vmid, spec, settings: { name, reboot }, title: `${kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`, mayRestart };
   });
   const configure = (isForbidden: boolean) =>

@@ -17,11 +17,11 @@ interface Cluster extends ViewedCluster {
   readonly messages: NotificationMessage[];
 }
 
-function buildConfig(settings: object, guestSettings: object = {}): string {
+function buildConfig(settings: object, guestSettings: object = {}, dbSettings: object = guestSettings): string {
   return JSON.stringify({
     time_zone: 'UTC',
     limits: { guests_at_once: 1 },
-    guests: { patch: { 110: { name: 'web', ...guestSettings }, 111: { name: 'db', ...guestSettings } } },
+    guests: { patch: { 110: { name: 'web', ...guestSettings }, 111: { name: 'db', ...dbSettings } } },
     receivers: { pauses: { kind: 'mail', to: ['root'], about: ['paused'] } },
     ...settings,
   });
@@ -146,10 +146,10 @@ test('a guest whose upgrade has begun gets its restart after the window has clos
 });
 
 for (const ending of ['the second window', 'a cancellation'])
-  test(`an HA container that only lacks a restart is not up to date before its node has rebooted, with ${ending}`, async () => {
+  test(`an HA container with reboot: never that only lacks a restart is not up to date before its node has rebooted, with ${ending}`, async () => {
     const cluster = await createClusterWithUnusedFixes({ ha: { state: 'started' } }, { newKernel: '6.17.4-2-pve' });
     const { program } = cluster;
-    program.config = buildConfig(buildSlowHook('before', 'nodes', 'pve2'));
+    program.config = buildConfig(buildSlowHook('before', 'nodes', 'pve2'), {}, { reboot: 'never' });
     await fireTimerAt(cluster, 5, 4);
     await checkViews(cluster, 'paused', { pve2: 'waiting', [web]: 'waiting', [db]: 'waiting' }, [web, db]);
     for (const command of ['status', 'report'])
@@ -169,7 +169,7 @@ test('the fix of an HA container is in use once its node has rebooted in the sec
   const { program } = cluster;
   program.config = buildConfig(buildSlowHook('before', 'nodes', 'pve2'));
   await fireTimerAt(cluster, 5, 4);
-  await checkViews(cluster, 'paused', { pve2: 'waiting', [web]: 'waiting', [db]: 'paused' }, [db]);
+  await checkViews(cluster, 'paused', { pve2: 'waiting', [web]: 'waiting', [db]: 'waiting' }, []);
   program.world.node('pve1').files.set('/bin/slow', '#!/bin/sh\n');
   await fireTimerAt(cluster, 14, 0);
   await checkViews(cluster, 'finished', { pve2: 'done', [web]: 'done', [db]: 'done' }, []);

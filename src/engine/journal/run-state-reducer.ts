@@ -166,6 +166,7 @@ function reduceEvent(
       return {};
     }
     case 'step.acting':
+      startGuestStepAnew(steps, event.step, at);
       updateRunningStep(steps, event.step, { held: undefined, hasActed: true });
       return {};
     case 'reboot.announced':
@@ -360,6 +361,13 @@ function withFirstStartTime<S extends StepState>(stepState: S): S {
   return stepState.status === 'waiting' || stepState.firstAtMs !== undefined
     ? stepState
     : { ...stepState, firstAtMs: stepState.startedAtMs };
+}
+
+/** The start of a guest's restart counts as that of its downtime, so the preparation is left out. */
+function startGuestStepAnew(steps: Map<StepId, StepState>, id: StepId, atMs: number): void {
+  const old = steps.get(id);
+  if (old?.status !== 'in-flight' || old.hasActed === true || !('guest' in old.step)) return;
+  steps.set(id, { ...old, startedAtMs: atMs, firstAtMs: atMs });
 }
 
 function toStepStateBase({ step, firstAtMs, interruptedAttempts }: StepState): StepStateBase {

@@ -201,10 +201,13 @@ function listNodeRebootOutages(state: TimedRun): readonly Outage[] {
 }
 
 /** Lists the outages of guests that were restarted after their own upgrade. */
-function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
+function listPatchRestartOutages({ steps, haActions }: RunState): readonly Outage[] {
   return [...steps.values()].flatMap((known) => {
     const { step } = known;
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'restart')
+      return [];
+    // The HA manager has restarted this guest, for a time that proxroll has not measured.
+    if (known.remembered['hasRestarted'] === true && haActions.some(({ title, restarted }) => title === step.node && restarted === true))
       return [];
     return [{ vmid: step.guest.vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs] }];
   });

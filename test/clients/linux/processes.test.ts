@@ -93,7 +93,9 @@ test('lists installation times without the architecture suffix', () => {
 });
 test('microcode, firmware, libc and systemd take a boot to be in use, a shell does not', () =>
   assert.deepEqual(
-    ['intel-microcode', 'firmware-linux-free', 'libc6', 'systemd', 'bash', 'libc6-dev', 'systemd-timesyncd'].map(packageNeedsReboot),
+    ['intel-microcode', 'firmware-linux-free', 'libc6', 'systemd', 'bash', 'libc6-dev', 'systemd-timesyncd'].map((name) =>
+      packageNeedsReboot(name),
+    ),
     [...[true, true, true, true], ...[false, false, false]],
   ));
 

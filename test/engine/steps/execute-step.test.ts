@@ -262,7 +262,7 @@ for (const [what, result, code] of [
 
 test('journals that a step which begins with its last checks has not acted yet', async () => {
   const harness = await EngineHarness.create();
-  await harness.drive(executeStep(await harness.planStep({ preparesFirst: true }), harness.context));
+  await harness.drive(executeStep(await harness.planStep({ preparesFirst: () => true }), harness.context));
   assert.equal(harness.listEvents('step.started')[0]?.isPreparing, true);
 });
 

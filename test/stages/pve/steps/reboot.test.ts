@@ -517,5 +517,5 @@ test('reports that nothing has happened only if the node answers, has not reboot
   world.cut('pve2', true);
   await harness.drive(context.refreshClusterState());
   assert.deepEqual([...results, await read()], [{ effect: 'none' }, undefined, undefined, undefined]);
-  assert.deepEqual([rebootHandler.preparesFirst, harness.listEvents('step.acting').length], [true, 1]);
+  assert.deepEqual([rebootHandler.preparesFirst?.(step, context), harness.listEvents('step.acting').length], [true, 1]);
 });

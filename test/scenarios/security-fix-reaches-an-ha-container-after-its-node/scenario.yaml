@@ -1,4 +1,4 @@
-intent: A container under HA must get a security fix before its node is patched, because only that restarts it
+intent: A container under HA that gets a security fix after its node's reboot must be restarted for it
 world: three-nodes
 due: [pve2]
 guests:
@@ -9,4 +9,4 @@ guests:
     ha: {}
     inside: { pending: [{ name: libssl3t64, from: 3.5.1-1, to: 3.5.1-2, origin: 'Debian-Security:13/stable-security' }] }
 config: { guests: { patch: { 122: ha } } }
-expect: { run: finished, nodes: { pve2: { reboots: 1 } } }
+expect: { run: finished, nodes: { pve2: { reboots: 1 } }, guests: { 122: { interruptions: 3 } } }
