@@ -275,40 +275,40 @@ safely safety said sake samba same same-run sandboxed sat saturday save save-log
 say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape
 scrape_configs scraped scrapes script scripts scrub sdn search searched second seconds secret secrets section secure security
 security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage
-sends sent separate separately series serve served server serverauth servers serves service service-type service.d service.killed
-services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings settled setup
-several severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens shortly should show
-show-error show-keys show-user showformat showhold shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts
-shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence
-silenced silences silent similar simulate simulated since single site site-wide sites six size sizes skip skipped skippedmachines
-slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps
-snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot
-softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise source
-source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest
-special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srvrestart srvstop ss
-ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sta
-stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here
-start-job start-operation start-osds start-update started starting starts starttls startup stat state state.startedat state.status
-states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout
-steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop
-stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
-storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange strict
-string structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn
-subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite suites suits summary sun
-sunday superseded supervise support support_end supported supports sure survive survives suse suspect suspected suspend suspended
-svc swarm swarm.nodes switch switch-off switched sync sync-direction synced synchronisation synchronised syncing syntax sys.audit
-sysctl.extra sysread system systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-inhibit
-systemd-networkd systemd-run systemd-sysusers systemd.set_credential systemd_invocation_id systemd_user_unit systems t table
-tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram
-telemetry_changed tell template temporarily temporary ten term test test-builtin tested testing tests text text.matchall
-text.split textquery than that thaw thawed the their theirs them themselves then there these they thin thinpool third third-party
-this those three through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout
-timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp title tls tmpdir
-tn_discovery_portal tn_portals to today together token told told-ahead tolerate tolerated tomorrow too too-long too-many
-too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking tracks traffic transfers transient transport
-trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles
-true truenas truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn turns twelve twice two
-two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev udevadm udp uefi ui uid
+sends sent separate separately series serve served server serverauth servers serves service service-files service-type service.d
+service.killed services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings
+settled setup several severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens
+shortly should show show-error show-keys show-user showformat showhold shown shows shrink shut shut-down shut-guests shutdown
+shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing
+signs sigterm silence silenced silences silent similar simulate simulated since single site site-wide sites six size sizes skip
+skipped skippedmachines slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl
+smbd.service smbstatus smtp smtps snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked
+socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort
+sortbitwise source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares
+sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache
+srv srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user
+sshconnecterror sshd sshfs ssl-reqd sta stable stage stages stale stall stalled standalone standby standby-replay start start+1
+start-and-remove start-guests start-here start-job start-operation start-osds start-update started starting starts starttls
+startup stat state state.startedat state.status states static static_configs stats status status-abbrev status-fd status-status
+stay stayed stays stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started
+steps steps.planned still still-up stop stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback
+stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers storage.cfg storage_servers storages
+store stored stores stranded strange strict string structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
+subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
+suitable suite suites suits summary sun sunday superseded supervise support support_end supported supports sure survive survives
+suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync sync-direction synced
+synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system systemctl systemd systemd-analyze systemd-boot
+systemd-boot-efi systemd-boot-tools systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd.set_credential
+systemd_invocation_id systemd_user_unit systems t table tables tag tags tail take taken takes takesback taking tar tarball target
+targets task tasks tcp team tee telegram telemetry_changed tell template temporarily temporary ten term test test-builtin tested
+testing tests text text.matchall text.split textquery than that thaw thawed the their theirs them themselves then there these they
+thin thinpool third third-party this those three through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out
+timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp
+title tls tmpdir tn_discovery_portal tn_portals to today together token told told-ahead tolerate tolerated tomorrow too too-long
+too-many too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking tracks traffic transfers transient
+transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble
+troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn turns twelve twice
+two two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev udevadm udp uefi ui uid
 ulimit umask un unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades
 unauthorised unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified
 unclear unconfirmed undecided undef undeletable under under-way understood undo undoes undoing undone undrain undrain.not-ready
@@ -321,7 +321,7 @@ untold untried unusable unused unverified up up-again up-to-date update update-a
 update-state update-trials update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed
 upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us
 usable usage usb usb.cfg use use-pty used user users userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16
-utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished variable variables vcpus ve vendor verbose
+utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor verbose
 verification verified verify verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs visibility
 visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume
 volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait
@@ -331,8 +331,8 @@ wednesday week weeks went went-down were what when when-needed when-rebooting wh
 white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
 with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with_components withdraw withdraw-maintenance-request
 withdrawn withheld withheldcommand withhold within without without-effect word words words.push work work-left work-remaining
-worked working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote x
-x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir
+worked working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote www
+x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir
 xo y yaml year yellow yes yet you your yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux
 zgenhostid zlib zod zone zones.cfg zpool zstd zypper
 `;
@@ -374,8 +374,8 @@ isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack
 kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lacks lacksAgent
 lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs
 lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level lines linkMbit links
-listed listedAtMs listsFetchedAtMs live loadState loaded loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS
-lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain
+lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
 manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers
 mayHaveAlerted mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode
 migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model
@@ -384,16 +384,16 @@ namesCves naturallySorted nearlyFull needRestart needed neededDisks needs needsR
 newest nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted
 notStartedAgain note notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa
 onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp
-ourUnits out outOfSupport outcome outcomes outdatedInMemory output outstanding overrides ownNode owner package packageManager
-packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause paused pausedAtMs
-pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed
-placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports precheck precondition present
-preventsSuccess priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy
-purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError
-reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
-rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
-refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
-remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
+ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package
+packageManager packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause
+paused pausedAtMs pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins
+place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports precheck
+precondition present preventsSuccess priorities probes problem problems process processors program protectedGuests proxies proxlb
+proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks
+readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons
+rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes
+refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays
+remedy remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
 requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode
 result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes
 row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled
