@@ -95,8 +95,7 @@ const breakingUpdates: Readonly<Record<string, Update>> = {
     longRequest: '[ "$(mosquitto_sub -d -t lab -W 25 | grep -c CONNACK)" = 1 ]',
   },
   'unbound-clean-exit': { ...unbound, change: signalAfter('unbound', 'TERM', 5) },
-  // The package leaves the old process running if the new one rejects the configuration.
-  'nginx-directive': { ...nginx, change: removeName('usr/sbin/nginx', 'try_files'), ...withRestart },
+  'nginx-directive': { ...nginx, change: removeName('usr/sbin/nginx', 'try_files') },
   'php-option': { ...php, change: removeName('usr/sbin/php-fpm*', 'pm.start_servers') },
   'apache-module': { ...apache, change: removeName('usr/lib/apache2/modules/mod_deflate.so', 'deflate_module') },
   'postfix-option': { ...postfix, change: migrate('postconf inet_interfaces=192.0.2.1') },
