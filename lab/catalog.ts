@@ -44,7 +44,7 @@ export const proofCatalog = {
     usage: 'DEB [--only NAME,...] [--at-once N] [--record]',
     summary: "scores the verdicts on sound and breaking updates of Debian's databases, web servers and other services",
     variants: bothSuites,
-    cost: { minutes: 12, cores: 1.5, memoryGib: 6 },
+    cost: { minutes: 15, cores: 1.5, memoryGib: 4 },
   },
   machines: {
     usage: 'DEB',
@@ -265,10 +265,11 @@ export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun
     .flatMap((proof) => proofCatalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
 }
 
-/** Every change runs the same proofs: nodes, guests with kills, and one on Debian 12 for its older Node.js. */
+/** Every change runs the same proofs: nodes, guests with kills, a few real applications, and one on Debian 12 for its older Node.js. */
 export const changeRuns: readonly ProofRun[] = [
   toRun('run', 'trixie'),
   toRun('patching', 'trixie', '--nodes', '1'),
+  toRun('applications', 'trixie', '--only', 'postgresql-extension,redis-crash-3s,redis,timer-job'),
   toRun('devices', 'bookworm', '--nodes', '1'),
 ];
 
