@@ -22,7 +22,7 @@ import { writeRecording } from './recording.ts';
 import { runCase, type CaseResult, type Site } from './run-case.ts';
 import { formatCases, formatRestarts, formatScore, formatWarnings, getOutcome, verifyCase, verifyNoArchiveStays } from './score.ts';
 
-const defaultNodeCount = 10;
+const defaultNodeCount = 15;
 
 function hasSecurityFix(cases: readonly ApplicationCase[]): boolean {
   return cases.some(({ isSecurityFix }) => isSecurityFix);

@@ -11,6 +11,9 @@ export interface TestFile {
 /** Every process runs a share of this file's tests, because they take too long for one. It is always in the quick tier. */
 export const goldenLogsPath = 'test/golden/golden.test.ts';
 
+/** These files are in the quick tier however long they take. */
+const alwaysQuickPaths = [goldenLogsPath, 'test/lab/application-verdicts.test.ts'];
+
 /** The quick tier leaves out the files that are recorded with a longer duration. */
 const maxQuickSeconds = 2;
 
@@ -24,7 +27,7 @@ const maxGroupSeconds = 300;
 const heavyFixturePattern = /\blaunchBrowser\(|\bSshd\.start\(|\bsiteNames\b|['"]ceph-cluster['"]/;
 
 export function isInQuickTier({ path, source, seconds = assumedSeconds }: TestFile): boolean {
-  return path === goldenLogsPath || (seconds <= maxQuickSeconds && !heavyFixturePattern.test(source));
+  return alwaysQuickPaths.includes(path) || (seconds <= maxQuickSeconds && !heavyFixturePattern.test(source));
 }
 
 /**
@@ -37,7 +40,7 @@ export function findStaleDurations(files: readonly TestFile[], measured: Readonl
   const slowdown = Math.max(1, sum(({ path }) => measured[path]) / sum(({ seconds }) => seconds));
   const unrecorded = files.filter(({ seconds }) => seconds === undefined);
   const tooSlow = files.filter(
-    (file) => isInQuickTier(file) && file.path !== goldenLogsPath && (measured[file.path] ?? 0) > 3 * maxQuickSeconds * slowdown,
+    (file) => isInQuickTier(file) && !alwaysQuickPaths.includes(file.path) && (measured[file.path] ?? 0) > 3 * maxQuickSeconds * slowdown,
   );
   return [
     ...(unrecorded.length > maxUnrecordedFiles ? [`${unrecorded.length} test files have no recorded duration`] : []),
