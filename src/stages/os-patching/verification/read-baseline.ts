@@ -9,6 +9,9 @@ import { identifyMachine } from './identify-machine.ts';
 import { observeBaseline, observeMachine, type MachineObservation } from './observe-machine.ts';
 import { formatServedResources, parseServedResources, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { listEditedChecks, listPassingServiceChecks, omitEditedChecks } from './service-probes.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
 export interface StageSpecificHealthChecks {
@@ -25,8 +28,7 @@ export async function readBaseline(
   context: RunContext,
   extra: StageSpecificHealthChecks,
 ): Promise<MachineHealthBaseline> {
-  const removed = context.runtime.config.unattended_upgrades === 'remove' ? [unattendedUpgradesService] : [];
-  const lists = await observeBaseline(getHostShell(context, step.node), removed);
+  const lists = await retryUnreadableBaseline(step, context);
   const { addresses = [], ports = [] } = lists;
   return {
     ...lists,
@@ -34,6 +36,29 @@ export async function readBaseline(
     ...formatServedResources(await readServedResources(identifyMachine(step, addresses, context), context)),
     ...(await extra.read(step, context)),
   };
+}
+
+/** The step's own deadline allows for a long backup, which would let one unreadable machine hold up the others for hours. */
+const baselineTimeoutMs = 3 * 60_000;
+
+function retryUnreadableBaseline({ node }: MachineStep, context: RunContext): Promise<MachineHealthBaseline> {
+  const removed = context.runtime.config.unattended_upgrades === 'remove' ? [unattendedUpgradesService] : [];
+  const poll = async (): Promise<PollResult<MachineHealthBaseline>> => {
+    try {
+      return { value: await observeBaseline(getHostShell(context, node), removed) };
+    } catch (error) {
+      if (!(error instanceof UnreadableStateError)) throw error;
+      const onTimeout = (): never => {
+        throw new PauseError('check.blocked', {
+          headline: `${node} was not patched, because what runs in it cannot be read`,
+          evidence: error.message,
+          advice: (retry) => `make that command work on the machine, then: ${retry}`,
+        });
+      };
+      return { waitingFor: `the services of ${node} to be readable`, onTimeout };
+    }
+  };
+  return waitUntil({ purpose: 'precondition', timeoutMs: baselineTimeoutMs, pollMs: 2000, maxPollMs: 10_000, poll }, context);
 }
 
 interface HealthReading {
