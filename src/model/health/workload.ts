@@ -67,7 +67,8 @@ export interface EndedWorkloads {
   readonly workloads: readonly WorkloadId[];
 }
 
-export const endedWorkloadsLabel = 'will not come back after a restart';
+/** A script or another service may start what is not set to start by itself. */
+export const endedWorkloadsLabel = 'may not come back after a restart';
 
 export function formatEndedWorkloads({ machine, workloads }: EndedWorkloads): string {
   return `${machine}: ${workloads.map(formatWorkload).join(', ')}`;

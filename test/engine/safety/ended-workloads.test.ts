@@ -33,7 +33,7 @@ for (const causes of [['update'], ['node'], ['update', 'node']] as const)
     const program = await createServer(causes);
     assert.match(
       await print(program, 'plan'),
-      /will not come back after a restart ct 110 \(apps\): service bot.service, container recipes /,
+      /may not come back after a restart ct 110 \(apps\): service bot.service, container recipes /,
     );
     const ended = /: service bot.service is not running; container recipes is not running[; ]/g;
     assert.match(await print(program, 'rehearse'), ended);
