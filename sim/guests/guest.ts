@@ -97,8 +97,10 @@ export class SimGuest {
   onBackupUnlock: (() => void) | undefined;
   /** How the next backups go wrong, in order. */
   readonly backupFaults: BackupFaultKind[] = [];
-  /** The snapshot of the last rollback, until the guest runs again. */
+  /** The snapshot of the guest's last rollback. */
   rolledBackTo: string | undefined;
+  /** True from a rollback until the guest's next start. */
+  isFreshlyRolledBack = false;
   /** The creation time of each snapshot. Snapshots from before the simulation have no entry. */
   readonly snapshotTakenAtMs = new Map<string, number>();
   /** For each snapshot, a function that restores the guest's operating system to it. */

@@ -151,7 +151,7 @@ export class SimGuests {
     this.#change(guest, 'running');
     guest.startedAtMs = this.#world.timers.now();
     guest.pid = this.#world.node(guest.node).nextPid();
-    guest.rolledBackTo = undefined;
+    guest.isFreshlyRolledBack = false;
     if (how === 'started') {
       guest.applyPendingConfig();
       guest.starts++;

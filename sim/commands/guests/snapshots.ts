@@ -79,7 +79,10 @@ export async function simulateSnapshotRollback(
     type: 'guest.went-back',
     vmid: guest.vmid,
     title,
-    wasWell: guest.rolledBackTo !== name && isGuestHealthy(guest) && (guest.restartDamage?.kind ?? 'resolver') === 'resolver',
+    wasWell:
+      !(guest.isFreshlyRolledBack && guest.rolledBackTo === name) &&
+      isGuestHealthy(guest) &&
+      (guest.restartDamage?.kind ?? 'resolver') === 'resolver',
     wasUnderHa: process.world.ha.manages(guest),
     lostMs,
   });
@@ -87,6 +90,7 @@ export async function simulateSnapshotRollback(
   return runWithGuestLock(process, guest, name, 'rollback', () => {
     guest.saved.get(name)?.();
     guest.rolledBackTo = name;
+    guest.isFreshlyRolledBack = true;
   });
 }
 

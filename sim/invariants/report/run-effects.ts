@@ -122,7 +122,7 @@ function listPackages(record: WorldRecord, span: RunSpan): RunEffects['packages'
     if (guest?.inside === undefined) continue;
     caused.delete(guest.inside.name);
     // The disks of a guest whose rollback has failed may be in either state.
-    if (guest.rolledBackTo !== undefined) happened.delete(guest.inside.name);
+    if (guest.isFreshlyRolledBack) happened.delete(guest.inside.name);
   }
   return { caused, happened };
 }
