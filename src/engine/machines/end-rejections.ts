@@ -5,23 +5,24 @@ import { listEndedRejections, omitInstalledRejections } from '../../model/packag
 import { isSameRejection, listAutomaticRejections, type Rejection } from '../../model/packages/rejection.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { knownValue } from '../../model/query-result.ts';
-import { findProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findPossibleDamage, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readMachineRecords, readRecordBeforeRun, updateMachineRecords } from '../records/record-store.ts';
 import type { RunContext } from '../run-context.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { listTurnUpdates } from './turn-updates.ts';
 import { retireRecord } from '../records/match-cluster.ts';
+import { findDoubt } from './remaining-work.ts';
 
 export async function endRejectionsOfVerifiedGuest(turn: MachinePlan, context: RunContext): Promise<void> {
   const { rejections = knownValue([]) } = context.getClusterState();
   const { withheld = [], withheldCommand = [] } = turn.set ?? {};
   const updates = listTurnUpdates(turn);
   // A run that only restarts has not looked at what is on offer.
-  if (updates.length === 0) return;
+  if (updates.length === 0 || findDoubt(turn.node, context.state()) !== undefined) return;
   const own = listAutomaticRejections(String(turn.steps[0]?.guest?.vmid), rejections.known ? rejections.value : []);
   const inForce = omitInstalledRejections(own, [...updates, ...withheld]);
-  // A guest that is still broken may yet be rolled back by hand.
-  const isDamaged = findProblem(await readRecordBeforeRun(turn.node, context), 'damage') !== undefined;
+  // A guest that is still broken or doubtful may yet be rolled back by hand.
+  const isDamaged = findPossibleDamage(await readRecordBeforeRun(turn.node, context)) !== undefined;
   const installed = isDamaged ? [] : own.filter((one) => !inForce.includes(one));
   await removeRejections(turn.node, [...installed, ...listEndedRejections(inForce, updates, withheld.concat(withheldCommand))], context);
 }

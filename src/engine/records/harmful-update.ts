@@ -5,6 +5,7 @@ import type { RunState } from '../journal/run-state.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../machines/turn-updates.ts';
 import { judgeTurn } from './turn-result.ts';
 import { wasRolledBack } from '../journal/machine-changes.ts';
+import { findDoubt } from '../machines/remaining-work.ts';
 
 /** @param record - It has the run's turn, but still the problems from before the run. */
 export function updateHarmfulUpdate(record: MachineRecord, state: RunState): MachineRecord {
@@ -28,6 +29,7 @@ function listPasses(versions: readonly string[], state: RunState): Map<string, r
     const shared = listSuspectedUpdates(turn, state)
       .map(getVersionKey)
       .filter((version) => versions.includes(version));
+    if (findDoubt(turn.node, state) !== undefined) continue;
     if (shared.length > 0 && ['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
   }
   return passes;

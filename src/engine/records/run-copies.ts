@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { isOwnCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../model/records/guest-copy.ts';
-import { findProblem, hasOpenFailure, setProblem, type MachineRecord, type OpenProblem } from '../../model/records/machine-record.ts';
+import { findPossibleDamage, findProblem, hasOpenFailure, setProblem, type MachineRecord } from '../../model/records/machine-record.ts';
 import { pluralize } from '../../model/text/format.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
@@ -55,11 +55,6 @@ function findNewProblem(record: MachineRecord, { lastAtMs }: RunState): GuestCop
   const [damage, failure] = [findPossibleDamage(record), findProblem(record, 'failure')];
   if ([damage, failure].every((problem) => problem === undefined || problem.sinceMs === lastAtMs)) return 'failure';
   return damage?.sinceMs === lastAtMs ? 'damage' : undefined;
-}
-
-/** Real damage needs the held copy more than a doubt does. */
-function findPossibleDamage(record: MachineRecord | undefined): OpenProblem | undefined {
-  return findProblem(record, 'damage') ?? findProblem(record, 'doubt');
 }
 
 /** Keeps the backup of a turn whose damage has shown only later. It replaces a copy that is held for a harmless failure. */

@@ -98,6 +98,11 @@ export function findProblem(record: MachineRecord | undefined, kind: ProblemKind
   return record?.problems.find((problem) => problem.kind === kind);
 }
 
+/** Real damage comes before a doubt. */
+export function findPossibleDamage(record: MachineRecord | undefined): OpenProblem | undefined {
+  return findProblem(record, 'damage') ?? findProblem(record, 'doubt');
+}
+
 export function isWorsening(kind: ProblemKind): boolean {
   return kind === 'worse' || kind === 'possibly-worse';
 }

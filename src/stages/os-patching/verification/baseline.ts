@@ -26,6 +26,8 @@ import { getVerificationProgress } from './progress.ts';
 import { waitForGuestLockInProbe } from '../steps/guest-lock.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
+import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
+import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -98,7 +100,10 @@ type OnDifference = (step: MachineStep, verdict: HealthVerdict, context: RunCont
 const concludeTurn: OnDifference = (step, verdict, context) =>
   (verdict.result === 'doubtful' ? recordDoubt : failTurn)(step, verdict, context);
 
-const recordDoubt: OnDifference = async ({ node, guest }, { evidence }, context) => {
+const recordDoubt: OnDifference = async (step, { evidence }, context) => {
+  const { node, guest } = step;
+  // The administrator may take the update back, and the next run must not repeat it then.
+  if (!hasMachineUndoStarted(node, context)) await rejectVersionsOfFailedUpgrade(step, context, true);
   const headline = `it may not work as it did before: ${evidence.join('; ')}`;
   if (findDoubt(node, context.state()) === undefined)
     await context.record({ type: 'warned', subject: node, headline, advice: formatDoubtAdvice(`${guest?.vmid ?? node}`), isDoubt: true });

@@ -116,6 +116,21 @@ for (const more of [{}, bindMount])
       assert.ok(!copies().includes(good));
     });
 
+test('does not repeat a doubtful update that its owner has taken back', async () => {
+  const { site, program, world, inside, onUpdate, remove, refresh, patchAgain, copies } = await createWiki();
+  onUpdate(() => remove('wiki.service', 'services', 'enabledServices'));
+  await site.passNights();
+  await patchAgain('a');
+  for (const args of [
+    ['rollback', '110', ...copies()],
+    ['start', '110'],
+  ])
+    await program.clock.drive(world.execute(world.node('pve1'), ['pct', ...args]));
+  assert.deepEqual(await refresh(), []);
+  await patchAgain('b');
+  assert.equal(inside.apt.installed.get('wiki'), '1');
+});
+
 test('refuses to accept a machine that is not in doubt', async () => {
   const { program } = await createWiki();
   assert.match((await program.calls(['updates', '110', '--accept'])).err, /there is none/);
