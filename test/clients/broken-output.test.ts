@@ -44,6 +44,7 @@ const mayBeSilent = new Set([
     'grubSavedEntryQuery',
     'proxrollUnitsQuery',
     'listeningPortsQuery',
+    'udpServerPortsQuery',
     'mountsExpectedAfterBootQuery',
     'podmanContainersQuery',
     'guestPoolsQuery',

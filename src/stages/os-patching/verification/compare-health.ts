@@ -82,6 +82,7 @@ function listMissingItems(
       const program = programs[ports.indexOf(name)] ?? '';
       return `port ${name}${program === '' ? '' : ` (${program})`} is no longer open`;
     },
+    udpPorts: (name) => `UDP port ${name} is no longer open`,
     mounts: (name) => `${name} is no longer mounted`,
     answers: (name) => `${name} does not respond`,
     ...extra,
@@ -89,9 +90,9 @@ function listMissingItems(
   return Object.entries(messages).flatMap(([what, format]) => {
     const [expected, found] = [before[what], current[what]];
     if (expected === undefined) return [];
-    if (found === undefined) return describeUnreadable(what);
+    if (found === undefined) return describeUnreadable(what === 'udpPorts' ? 'UDP ports' : what);
     return expected
-      .filter((name) => !(what === 'ports' ? isPortStillOpen(name, found) : found.includes(name)))
+      .filter((name) => !(what === 'ports' || what === 'udpPorts' ? isPortStillOpen(name, found) : found.includes(name)))
       .map((name) => ({ weight: weighLoss(what, name, before), text: format(name) }));
   });
 }

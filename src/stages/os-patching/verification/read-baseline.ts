@@ -12,6 +12,7 @@ import { listEditedChecks, listPassingServiceChecks, omitEditedChecks } from './
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { PauseError } from '../../../model/run/pause.ts';
+import { addUdpBaseline, observeUdpPorts } from './udp-ports.ts';
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
 export interface StageSpecificHealthChecks {
@@ -45,7 +46,8 @@ function retryUnreadableBaseline({ node }: MachineStep, context: RunContext): Pr
   const removed = context.runtime.config.unattended_upgrades === 'remove' ? [unattendedUpgradesService] : [];
   const poll = async (): Promise<PollResult<MachineHealthBaseline>> => {
     try {
-      return { value: await observeBaseline(getHostShell(context, node), removed) };
+      const hostShell = getHostShell(context, node);
+      return { value: await addUdpBaseline(hostShell, await observeBaseline(hostShell, removed)) };
     } catch (error) {
       if (!(error instanceof UnreadableStateError)) throw error;
       const onTimeout = (): never => {
@@ -82,7 +84,8 @@ export async function readHealth(
     const inside = await observeMachine(getHostShell(context, step.node), before);
     const { addresses = [], ports = [] } = inside.lists;
     const answers = await listPassingServiceChecks(step, { addresses, ports }, false, context);
-    return { ...inside, lists: { ...inside.lists, answers, ...(await extra.read(step, context)) } };
+    const udp = await observeUdpPorts(getHostShell(context, step.node), before);
+    return { ...inside, lists: { ...inside.lists, ...udp, answers, ...(await extra.read(step, context)) } };
   };
   const [observation, lost] = await Promise.all([observe(), findServedResourceRegressions(parseServedResources(before), context)]);
   const own = compareHealth(before, observation, extra.missing);

@@ -6,6 +6,7 @@ import { UnreadableStateError } from '../../../../src/engine/steps/transient-err
 import type { CommandResult, ShellCommand } from '../../../../src/ports/shell.ts';
 import { compareHealth } from '../../../../src/stages/os-patching/verification/compare-health.ts';
 import { observeBaseline, observeMachine } from '../../../../src/stages/os-patching/verification/observe-machine.ts';
+import { addUdpBaseline, observeUdpPorts } from '../../../../src/stages/os-patching/verification/udp-ports.ts';
 
 /** Maps a part of a command line to its output, or to its exit code. Any other program is not installed. */
 type Answers = Readonly<Record<string, string | number>>;
@@ -68,6 +69,20 @@ test('doubts a machine without ps whose port has closed', async () => {
   const baseline = await observeBaseline(connect({ 'ss -H': listen('7') }));
   const { regressions, doubts } = compareHealth(baseline, await observeMachine(connect({ 'ss -H': '' }), baseline));
   assert.deepEqual([regressions, doubts], [[], ['port 0.0.0.0:80 (x) is no longer open']]);
+});
+
+test("expects a service's well-known UDP ports back, but not its random ones or those of a login", async () => {
+  const udp = (port: number, pid = 7): string => `UNCONN 0 0 0.0.0.0:${port} 0.0.0.0:* users:(("x",pid=${pid},fd=6))\n`;
+  const before = connect({
+    'ss -H -l -u': udp(68) + udp(161) + udp(731) + udp(1194) + udp(20_001) + udp(69, 8),
+    'ps -e': '7 1 0::/system.slice/unifi.service',
+  });
+  const baseline = await addUdpBaseline(before, await observeBaseline(before));
+  assert.deepEqual(baseline['udpPorts'], ['0.0.0.0:161', '0.0.0.0:1194']);
+  const lists = await observeUdpPorts(connect({ 'ss -H -l -u': udp(1194).replace('0.0.0.0', '*') }), baseline);
+  assert.deepEqual(compareHealth(baseline, { ...(await observeMachine(before, baseline)), lists }).regressions, [
+    'UDP port 0.0.0.0:161 is no longer open',
+  ]);
 });
 
 function runContainers(...containers: readonly (readonly [name: string, policy: string, restarts?: number])[]): Answers {
