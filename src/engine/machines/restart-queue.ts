@@ -16,13 +16,12 @@ export class RestartQueue {
 
   /** Waits until the machine may restart. The returned function must be called once its turn is over. */
   async acquire(machine: string): Promise<() => void> {
-    for (;;) {
-      const release = await this.#slot.acquire();
-      const partner = [...this.#restarts.values()].find(({ isPartner }) => isPartner?.(machine) === true);
-      if (partner === undefined) return this.#begin(machine, release);
-      release();
-      await partner.ended;
-    }
+    const release = await this.#slot.acquire();
+    const partner = [...this.#restarts.values()].find(({ isPartner }) => isPartner?.(machine) === true);
+    if (partner === undefined) return this.#begin(machine, release);
+    release();
+    await partner.ended;
+    return this.acquire(machine);
   }
 
   /** Admits the next machine, unless it is a partner of this one. */

@@ -2,6 +2,7 @@
  * Counts the crashes of services, containers and ports across the polls of a verification. A restart can take 100 ms, so a poll nearly
  * always finds a crashing service running, and only its restart count shows the truth.
  */
+import { minLoopCrashes } from '../../model/health/workload.ts';
 
 export interface WatchSample {
   /** Such as `service nginx.service`. */
@@ -29,7 +30,6 @@ export const steadyAfterMs = 60_000;
 export const steadyAfterCrashesMs = 2 * 60_000;
 /** An application may restart many times while its database starts. */
 const crashLoopAfterMs = 3 * 60_000;
-export const minLoopCrashes = 3;
 /** Restarts that are further apart are no crash loop. */
 export const maxCrashIntervalMs = 2 * 60 * 60_000;
 

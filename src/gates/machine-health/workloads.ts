@@ -4,10 +4,11 @@ import {
   formatWorkload,
   isRunning,
   listKnownWorkloads,
+  minLoopCrashes,
   type Workload,
   type WorkloadReading,
 } from '../../model/health/workload.ts';
-import { describeCrashing, maxCrashIntervalMs, minLoopCrashes, steadyAfterMs, steadyAfterCrashesMs } from './steadiness.ts';
+import { describeCrashing, maxCrashIntervalMs, steadyAfterMs, steadyAfterCrashesMs } from './steadiness.ts';
 
 export interface WorkloadFinding {
   /** `harmless` is for what was never meant to keep running, such as a job or a container without a restart policy. */

@@ -36,6 +36,9 @@ export type Workload = Readonly<z.infer<typeof workloadSchema>>;
 export type WorkloadId = Pick<Workload, 'kind' | 'name'>;
 export type WorkloadReading = Readonly<Record<Workload['kind'], QueryResult<readonly Workload[]>>>;
 
+/** Fewer restarts are never a crash loop. */
+export const minLoopCrashes = 3;
+
 /** A journal stores a baseline as lists of strings. */
 export function serializeWorkload(workload: Workload): string {
   return JSON.stringify(workload);

@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { ifInstalled, runQueries } from '../../../clients/core/query.ts';
 import { listPortsOfService, systemdServiceByProcessQuery } from '../../../clients/linux/autostart.ts';
-import { udpServerPortsQuery } from '../../../clients/linux/udp-ports.ts';
+import { udpServerPortsQuery } from '../clients/udp-ports.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';

@@ -4,7 +4,7 @@ import { matchOutputOrThrow, textQuery, type Query } from '../../../clients/core
 import { parseUnitFacts } from '../../../clients/linux/unit-facts.ts';
 import type { RestartingUnit } from '../../../model/cluster/node.ts';
 import { listServiceWorkloads } from '../../../model/health/systemd-units.ts';
-import { minLoopCrashes } from '../../../gates/machine-health/steadiness.ts';
+import { minLoopCrashes } from '../../../model/health/workload.ts';
 
 export const restartingUnitsScript =
   "date +%s && TZ=UTC0 systemctl show --property=Id,LoadState,ActiveState,SubState,NRestarts,InactiveExitTimestamp,ExecMainStartTimestamp '*.service'";

@@ -1,7 +1,7 @@
 /** Lists the UDP ports of well-known services. Source: `man ss`, recorded with iproute2 6.1. */
-import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
-import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../core/query.ts';
-import type { ListeningPort } from './os-facts.ts';
+import { commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
+import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../../../clients/core/query.ts';
+import type { ListeningPort } from '../../../clients/linux/os-facts.ts';
 
 /** A client's UDP socket looks like a server's. RPC services choose theirs at random from this port upwards, and resolvers from 1024. */
 const firstRandomPort = 600;
