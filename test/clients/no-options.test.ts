@@ -222,6 +222,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
   'aptTrialQuery',
+  'activeTriggersQuery',
+  'userLingersQuery',
   'haStartedVmidsQuery',
   'blockLrmStart',
   'diskSpaceQuery',
