@@ -109,8 +109,12 @@ function addFailure(record: MachineRecord, isDamaged: boolean, state: RunState):
   const isSystem = record.guest !== undefined || steps.some(({ step }) => !step.kind.includes(':') || step.kind.startsWith('machines:'));
   // The final check also names hooks, which are nothing that could be repaired.
   if (!isDamaged || (!isSystem && steps.length === 0)) return setProblem(record, 'failure', failure);
-  const hasUpgradeFailed = failedSteps.some(isUpgradeStep);
-  const isConfirmed = !hasUpgradeFailed || isUnhealthyAtEnd(title, state) || failedSteps.some((step) => !isUpgradeStep(step));
+  // The restart is part of the upgrade, and is still due when the machine is found to work.
+  const hasUpgradeFailed = failedSteps.some(isUpgradeStep) || (state.phase === 'finished' && steps.some(isRefusedRestart));
+  const isConfirmed =
+    !hasUpgradeFailed ||
+    isUnhealthyAtEnd(title, state) ||
+    steps.some((known) => hasStepFailed(known) && !isUpgradeStep(known.step) && !isRefusedRestart(known));
   const first = findProblem(record, 'damage');
   const repair = {
     ...first?.repair,
@@ -126,6 +130,10 @@ function addFailure(record: MachineRecord, isDamaged: boolean, state: RunState):
 
 function hasStepFailed(known: StepState): boolean {
   return known.status === 'done' ? known.detail === failedUpdateDetail : getEffectiveStepStatus(known) === 'in-flight';
+}
+
+function isRefusedRestart(known: StepState): boolean {
+  return isStepOfKind(known.step, 'restart') && known.status === 'in-flight' && known.wentDown !== true;
 }
 
 function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy = [] }: RunState): readonly string[] {

@@ -131,6 +131,14 @@ test('does not repeat a doubtful update that its owner has taken back', async ()
   assert.equal(inside.apt.installed.get('wiki'), '1');
 });
 
+test('keeps a problem open for a guest that works, but has ignored its restart', async () => {
+  const { site, inside, refresh } = await createWiki({ shutdownMs: 'never' });
+  publishPackages(inside, [{ name: 'libc6', to: '2.41-13' }]);
+  await site.passNights();
+  assert.deepEqual(await refresh(), ['failure']);
+  assert.doesNotMatch(JSON.stringify(site.messages), /resolved/);
+});
+
 test('refuses to accept a machine that is not in doubt', async () => {
   const { program } = await createWiki();
   assert.match((await program.calls(['updates', '110', '--accept'])).err, /there is none/);
