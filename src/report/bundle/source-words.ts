@@ -308,33 +308,34 @@ title tls tmpdir tn_discovery_portal tn_portals to today together token told tol
 too-many too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking tracks traffic transfers transient
 transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble
 troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn turns twelve twice
-two two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev udevadm udp uefi ui uid
-ulimit umask un unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades
-unauthorised unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified
-unclear unconfirmed undecided undef undeletable under under-way understood undo undoes undoing undone undrain undrain.not-ready
-unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit
-unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlisted unload unlock unlock-and-remove
-unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces
-unprivileged unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill
-unsafe unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until until-acting until-resumed
-untold untried unusable unused unverified up up-again up-to-date update update-app update-command update-grub update-initramfs
-update-state update-trials update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed
-upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us
-usable usage usb usb.cfg use use-pty used user users userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16
-utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor verbose
-verification verified verify verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs visibility
-visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume
-volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait
-wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned
-warning warnings warns was watch watchdog watching way wc wd web web-interface web.listen-address webhook webserviceerror wed
-wednesday week weeks went went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while
-white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
-with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with_components withdraw withdraw-maintenance-request
-withdrawn withheld withheldcommand withhold within without without-effect word words words.push work work-left work-remaining
-worked working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote www
-x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir
-xo y yaml year yellow yes yet you your yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux
-zgenhostid zlib zod zone zones.cfg zpool zstd zypper
+two two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev udevadm udp udpports
+uefi ui uid ulimit umask un unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service
+unattended_upgrades unauthorised unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked
+unchecked_storage unclassified unclear unconfirmed undecided undef undeletable under under-way understood undo undoes undoing
+undone undrain undrain.not-ready unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold
+unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless
+unlisted unload unlock unlock-and-remove unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched
+unpin unpin-kernel unpinned-interfaces unprivileged unprotected unproven unreachable unread unread-changelog unreadable
+unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset unset-group unsetting unstable unsuitable
+unsupported untested until until-acting until-resumed untold untried unusable unused unverified up up-again up-to-date update
+update-app update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand
+updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid
+uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb.cfg use use-pty used user users
+userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size
+valid validated value vanished var variable variables vcpus ve vendor verbose verification verified verify verifying version
+version_codename version_id versions veth vga vgname vgpu view virtiofs visibility visible vlan-raw-device vm vm-monitor
+vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden
+votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for
+wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned warning warnings warns was
+watch watchdog watching way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weeks went
+went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who
+whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node
+with-local-disks with-new-pkgs with-sig-list with_components withdraw withdraw-maintenance-request withdrawn withheld
+withheldcommand withhold within without without-effect word words words.push work work-left work-remaining worked working
+workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote www x x-api-key
+x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir xo y yaml
+year yellow yes yet you your yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid
+zlib zod zone zones.cfg zpool zstd zypper
 `;
 
 export const sourceFieldNames: string = `
