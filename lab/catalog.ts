@@ -269,7 +269,10 @@ export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun
 export const changeRuns: readonly ProofRun[] = [
   toRun('run', 'trixie'),
   toRun('patching', 'trixie', '--nodes', '1'),
-  toRun('applications', 'trixie', '--only', 'postgresql-extension,redis-crash-3s,redis,timer-job'),
+  {
+    ...toRun('applications', 'trixie', '--only', 'postgresql-extension,redis-crash-3s,redis,timer-job'),
+    cost: { ...defaultCost, minutes: 8 },
+  },
   toRun('devices', 'bookworm', '--nodes', '1'),
 ];
 
