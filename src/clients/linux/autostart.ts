@@ -66,3 +66,13 @@ export function listPortsOfService(
   const own = new Set(processes.flatMap((one) => (one.service === service && (one.parent === 1 || !isLauncher) ? one.pid : [])));
   return listeners.filter(({ pids = [] }) => pids.some((pid) => own.has(pid))).map(({ place }) => place);
 }
+
+/** Lists the ports that may or may not be opened again at boot. Without owners that is all of them, and cron runs both jobs and `@reboot` servers. */
+export function listUnattributedPorts(
+  listeners: readonly ListeningPort[],
+  processes: readonly ProcessWithSystemdService[],
+): readonly string[] {
+  const knowsOwners = processes.some(({ service }) => service !== undefined) && listeners.some(({ pids }) => pids !== undefined);
+  const ofCron = new Set(processes.flatMap(({ pid, service = '' }) => (/^cron(d|ie)?\.service$/.test(service) ? pid : [])));
+  return listeners.filter(({ pids = [] }) => !knowsOwners || pids.some((pid) => ofCron.has(pid))).map(({ place }) => place);
+}

@@ -1,7 +1,12 @@
 /** Reads from inside a machine what is running, listening and mounted. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { ifInstalled, runQueries, runQueryList, type QueryResults } from '../../../clients/core/query.ts';
-import { listPortsOfService, mountsExpectedAfterBootQuery, systemdServiceByProcessQuery } from '../../../clients/linux/autostart.ts';
+import {
+  listPortsOfService,
+  listUnattributedPorts,
+  mountsExpectedAfterBootQuery,
+  systemdServiceByProcessQuery,
+} from '../../../clients/linux/autostart.ts';
 import { repositoryHostsQuery, resolvesNameQuery } from '../../../clients/linux/name-resolution.ts';
 import {
   bootIdAndPid1StartTimeQuery,
@@ -69,7 +74,6 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   // Process 1 is systemd, which listens on behalf of socket units.
   const socketPorts = listeners.flatMap(({ place, pids }) => (pids?.includes(1) === true ? place : []));
   const bootMounts = ['/', ...valueOrDefault(fstab, [])];
-  const knowsOwners = processes.some((process) => process.service !== undefined) && listeners.some(({ pids }) => pids !== undefined);
   const resolvedName = findResolvedName(names, lookups);
   return {
     ...toLists(results),
@@ -81,7 +85,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
       ...mounts.filter((path) => bootMounts.includes(path)).map((path) => buildAutostartKey('mounts', path)),
       ...permanent.flatMap(({ kind, name }) => (kind === 'container' ? buildAutostartKey('containers', name) : [])),
     ],
-    ...(knowsOwners ? {} : { unattributedPorts: listeners.map(({ place }) => place) }),
+    unattributedPorts: listUnattributedPorts(listeners, processes),
     ...(resolvedName === undefined ? {} : { resolves: [resolvedName] }),
   };
 }

@@ -9,8 +9,9 @@ import type { MachineHealthBaseline } from './recorded-baseline.ts';
 
 /** @throws UnreadableStateError */
 export async function addUdpBaseline(hostShell: HostShell, baseline: MachineHealthBaseline): Promise<MachineHealthBaseline> {
-  const { services = [], unattributedPorts } = baseline;
-  if (unattributedPorts !== undefined && unattributedPorts.length > 0) return baseline;
+  const { services = [], ports = [], unattributedPorts = [] } = baseline;
+  // A machine that names the owner of no TCP port will not name those of its UDP ports either.
+  if (ports.length > 0 && unattributedPorts.length === ports.length) return baseline;
   const { sockets, owners } = await runQueries(hostShell, {
     sockets: ifInstalled(udpServerPortsQuery),
     owners: systemdServiceByProcessQuery,

@@ -65,11 +65,15 @@ for (const [whose, process, comesBack] of [
     assert.deepEqual(lasting, [...(comesBack ? ['ports 0.0.0.0:80'] : []), 'mounts /']);
   });
 
-test('doubts a machine without ps whose port has closed', async () => {
-  const baseline = await observeBaseline(connect({ 'ss -H': listen('7') }));
-  const { regressions, doubts } = compareHealth(baseline, await observeMachine(connect({ 'ss -H': '' }), baseline));
-  assert.deepEqual([regressions, doubts], [[], ['port 0.0.0.0:80 (x) is no longer open']]);
-});
+for (const [whose, ps] of [
+  ['a machine without ps', 127],
+  ['a program that cron has started', '7 6 0::/system.slice/cron.service'],
+] as const)
+  test(`doubts the closed port of ${whose}`, async () => {
+    const baseline = await observeBaseline(connect({ 'ss -H': listen('7'), 'ps -e': ps }));
+    const { regressions, doubts } = compareHealth(baseline, await observeMachine(connect({ 'ss -H': '' }), baseline));
+    assert.deepEqual([regressions, doubts], [[], ['port 0.0.0.0:80 (x) is no longer open']]);
+  });
 
 test("expects a service's well-known UDP ports back, but not its random ones or those of a login", async () => {
   const udp = (port: number, pid = 7): string => `UNCONN 0 0 0.0.0.0:${port} 0.0.0.0:* users:(("x",pid=${pid},fd=6))\n`;
