@@ -2,6 +2,9 @@
 import { getFaultEffect } from '../world/events.ts';
 import { isInMaintenance, type RunHistory } from './history.ts';
 
+/** A move begins within two rounds of the HA manager's order, even if the run has given the drain up by then. */
+const haOrderDelayMs = 20_000;
+
 /**
  * Checks every migration that proxroll or the HA manager started, even if it failed. An operator's own migrations are exempt.
  * So is the manager's recovery of a guest that a power failure has stopped, because the run has no part in it.
@@ -14,8 +17,11 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHis
   const stoppedByPowerLoss = new Set<number>();
   const bootedDuringDrain = new Set<string>();
   const drawnBack = new Map<number, string>();
-  for (const [index, { event }] of facts.entries()) {
+  const maintenanceLostAtMs = new Map<string, number>();
+  for (const [index, { event, atMs }] of facts.entries()) {
     if (event.type === 'node.up' && isBeingEmptied(event.node, index, journal)) bootedDuringDrain.add(event.node);
+    if (event.type === 'ha.maintenance' && !event.on && bootedDuringDrain.has(event.node) && isBeingEmptied(event.node, index, journal))
+      maintenanceLostAtMs.set(event.node, atMs);
     const manual = getFaultEffect(event, 'moves-guest');
     if (manual !== undefined) manualTargets.set(manual.vmid, manual.node);
     const upgraded = getFaultEffect(event, 'upgrades-release')?.node;
@@ -26,7 +32,8 @@ export function checkNoMoveToOlderRelease({ facts, journal, world }: Pick<RunHis
     if (manualTargets.get(event.vmid) === event.to && manualTargets.delete(event.vmid)) continue;
     const isManaged = world.guests.find(event.vmid)?.ha !== undefined;
     if (isManaged && stoppedByPowerLoss.has(event.vmid)) continue;
-    if (isManaged && bootedDuringDrain.has(event.to) && isBeingEmptied(event.to, index, journal)) {
+    const isOrderedAtBoot = atMs - (maintenanceLostAtMs.get(event.to) ?? -Infinity) <= haOrderDelayMs;
+    if (isManaged && bootedDuringDrain.has(event.to) && (isOrderedAtBoot || isBeingEmptied(event.to, index, journal))) {
       drawnBack.set(event.vmid, event.to);
       continue;
     }
