@@ -48,10 +48,11 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
   unwrapQueryResultOrThrow(facts.start);
   const hosts = valueOrDefault(facts.hosts, []);
   const mounts = valueOrDefault(facts.mounts, []).filter((path) => valueOrDefault(facts.fstab, [] as readonly string[]).includes(path));
+  const workloads = listKnownWorkloads(await readWorkloads(hostShell, facts));
   const system = omitUndefined({
     booted: valueOrDefault(facts.booted, false) ? (true as const) : undefined,
     failedUnits: valueOrDefault(facts.failed, undefined),
-    workloads: listKnownWorkloads(await readWorkloads(hostShell, facts)).map(serializeWorkload),
+    workloads: workloads.length === 0 ? undefined : workloads.map(serializeWorkload),
     resolvedName: findResolvedName(hosts, await runQueryList(hostShell, hosts.map(resolvesNameQuery))),
   });
   return {
