@@ -375,7 +375,7 @@ test_quick() {
 }
 
 test_everything() {
-  local seed=1 part=1/3 proofs=prove default_timeout=3600
+  local seed=1 part=1/3 proofs=prove default_timeout=4800
   if [[ $1 == all ]]; then seed=$(release_seed) part=1/1 proofs=prove-all default_timeout=21600; fi
   begin_testing "$default_timeout"
   [[ $1 != all ]] || begin_checkpoints
