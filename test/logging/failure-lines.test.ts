@@ -53,8 +53,8 @@ guests: { 112: { name: wiki, on: pve2, config: { agent: '1' }, inside: { service
 config: { guests: { patch: { wiki: { snapshot: true, update: update } } } }
 expect: { run: finished }`)
   ).history;
-  // The VM is started after 18 s, and then boots for 12 s.
-  assert.match(printed, /downtime: vm 112 \(wiki\) for 3[01] s/);
+  // The VM is started after 18 s, and its services count as back 11 s later. The further watch is no downtime.
+  assert.match(printed, /downtime: vm 112 \(wiki\) for (29|30) s/);
 });
 
 test('the final check says what it waits for', async () => {

@@ -49,13 +49,13 @@ export async function executeStep(
   const execution = createStepExecution(step, context);
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  const recordDone = (how: 'ran' | 'found-done', { detail, kernel, managed, installed }: StepSuccess): Promise<void> =>
+  const recordDone = (how: 'ran' | 'found-done', { detail, kernel, managed, installed, watchedMs }: StepSuccess): Promise<void> =>
     context.record({
       type: 'step.done',
       step: step.id,
       how,
       tookMs: clock.elapsed() - beganMs,
-      ...omitUndefined({ detail, kernel, managed, installed }),
+      ...omitUndefined({ detail, kernel, managed, installed, watchedMs }),
     });
 
   if (state?.status !== 'in-flight') {

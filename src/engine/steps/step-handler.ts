@@ -89,6 +89,7 @@ export type StepProbeResult =
       readonly kernel?: string;
       readonly managed?: readonly HaManagedGuest[];
       readonly installed?: PackageSet;
+      readonly watchedMs?: number;
     }
   /**
    * The step's goal is not reached yet. `alsoMs` extends the timeout, for an operation that is expected to finish on its own. `afterMs`

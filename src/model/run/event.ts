@@ -161,6 +161,8 @@ export type RunEvent =
       readonly managed?: readonly HaManagedGuest[];
       /** What an upgrade has installed, if a rejection has made it differ from the planned set. */
       readonly installed?: PackageSet;
+      /** How long a verification went on watching a machine that was already back in service. */
+      readonly watchedMs?: number;
     }
   | { readonly type: 'change.made'; readonly change: TemporaryChange }
   /**

@@ -414,7 +414,7 @@ unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChang
 unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
 updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedShares user
 usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs
-votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays wave web weeks
-wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work
+votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web
+weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work
 workloads worsening wrong zfs zfsPools
 `;

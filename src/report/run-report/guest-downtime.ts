@@ -1,6 +1,6 @@
 /** Computes how long each guest was down because of a run. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
-import { isMachineStep, buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { isMachineStep, buildNodeStepId, getStepKindWithoutStage, getStepStageName } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { isReportedAsStopping, listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { isAtOrAfter, measureAge, type Timeline } from '../../model/time/age.ts';
@@ -178,14 +178,18 @@ function wasFoundStopped(vmid: number, sinceMs: number, { guests, temporaryChang
   );
 }
 
-/** Lists the outages of guests that were shut down for a rollback. */
+/** Lists the outages of guests that were shut down for a rollback. They last until its services are back, or else until its start. */
 function listRollbackOutages(state: TimedRun): readonly Outage[] {
   return [...state.steps.values()].flatMap((known): readonly Outage[] => {
     const { step } = known;
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'shut-down')
       return [];
     const { vmid } = step.guest;
-    const toMs = findRecoveryTimeMs(vmid, known.endedAtMs, state);
+    const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/prove`);
+    const toMs =
+      verification?.status === 'done'
+        ? verification.endedAtMs - (verification.watchedMs ?? 0)
+        : findRecoveryTimeMs(vmid, known.endedAtMs, state);
     return [{ vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, toMs] }];
   });
 }

@@ -189,7 +189,7 @@ async function probeHealth(
     case 'healthy':
       await warnOfEarlierDamage(step, observation, context);
       await warnOfNotAutostarted(step, comparison.notAutostarted, context);
-      return { yes: true };
+      return { yes: true, watchedMs: Math.round(atMs - verdict.settling.sinceMs - stableForMs) };
   }
 }
 
