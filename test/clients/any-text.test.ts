@@ -106,6 +106,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   brokenRepositoryVersionsQuery: () => [['vim'], []],
   offeredVersionsQuery: () => ['vim'],
   apkPartialUpgradeSimulationQuery: () => [['vim']],
+  parseUnitFacts: (text) => [text, source],
   parseRejections: (text) => [text],
   aptTrialQuery: () => [[]],
   nextBootInterfaceNameQuery: () => ['eno1'],
@@ -142,7 +143,7 @@ const calls: Readonly<Record<string, Arguments>> = {
 };
 
 /** These functions parse no output themselves, or receive the parser as an argument. */
-const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'splitCommandLineAtSpaces']);
+const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'ifInstalled', 'splitCommandLineAtSpaces']);
 
 interface Reader {
   readonly name: string;

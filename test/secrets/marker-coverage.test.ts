@@ -77,7 +77,7 @@ test('the marked cluster has a marker in every string, except in names of nodes 
       networks.* routes.from ${qualify('ha', 'master rules.nodes rules.priorities.KEY')}
       ${qualify('ceph', 'noout-hosts monitors managers mds outdated crush-names.KEY')}`,
     packageNames: `
-      ${qualify(hosts, 'pending.name pending.source pending.needs pending.breaks held removals unused installed.KEY')}
+      ${qualify(hosts, 'pending.name pending.source pending.needs pending.breaks held removals unused installed.KEY downloaded.KEY')}
       ${qualify(hosts, 'reboot-required installed-after-boot')} ${qualify(systems, 'failing hanging')} rejections.package`,
     versions: `
       ${qualify(hosts, 'pending.from pending.to pending.older installed.* kernel kernels')} ${qualify(systems, 'manager.version')}
@@ -96,7 +96,7 @@ test('the marked faults have a marker in every string that puts text into the cl
   const unmarked = {
     nodeNames: 'node on host power-cut is-moved-to fails-to-start-on appears-on daemon',
     packageNames: 'package packages.name',
-    serviceNames: 'starts-late',
+    serviceNames: 'starts-late keeps-crashing',
     versions: 'kernel version packages.to',
     // These say when and where a fault strikes, end another fault, or are the operator's input to proxroll.
     instructions: 'when only command finds-storage is-cleared config.KEY findings',

@@ -5,7 +5,7 @@ import { runInlineScenario } from '../harness.ts';
 
 /** Each guest has the same update, so the first one tests it with a restart of its own before the nodes. */
 function patchWithNode(actions = '[]') {
-  const update = '{ pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }] }';
+  const update = '{ services: [nginx.service], pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }] }';
   const vmids = [120, 121, 122, 123, 124, 125, 126, 127];
   return runInlineScenario(`
 intent: The guests must be patched
@@ -32,7 +32,7 @@ test('verifies containers that their node has restarted four at a time', async (
   assert.equal(countMostAtOnce(events), 4);
 });
 
-test('still restarts and verifies one guest at a time if their node has not restarted them', async () => {
+test('still restarts and verifies one web server at a time if their node has not restarted them', async () => {
   const { events } = await patchWithNode('[{ when: guests/ct 127 (app127)/precheck done, person: holds, node: pve2, because: repair }]');
   assert.ok(!events.some((event) => event.type === 'step.started' && event.step === 'pve/pve2/reboot'));
   assert.equal(events.filter((event) => event.type === 'step.started' && event.step.endsWith('/restart')).length, 8);

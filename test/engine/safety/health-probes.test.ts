@@ -16,6 +16,7 @@ import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { GuestHealthBaseline, HealthBaseline, MachineBaseline } from '../../../src/model/run/health.ts';
 import { clusterState, guest as buildGuest } from '../../builders/cluster.ts';
 import { EngineHarness } from '../harness.ts';
+import { summarizeWorkloads, webServerWorkloads } from '../../builders/workloads.ts';
 
 const address = '10.99.7.20';
 const title = 'vm 120 (shop)';
@@ -58,7 +59,13 @@ test('records the agent, the checks, the system and the storages of an enrolled 
   const harness = await createHarness(shop, enrolled, { storages: served });
   harness.world.node('pve3').missingStorages.add('nightly');
   const probes = ['guest-agent', 'its shell', 'tcp://:80'];
-  assert.deepEqual(await take(harness), { ...identity, probes, address, system, storages: storages.slice(0, 2) });
+  assert.deepEqual(summarizeWorkloads(await take(harness)), {
+    ...identity,
+    probes,
+    address,
+    system: { ...system, workloads: webServerWorkloads },
+    storages: storages.slice(0, 2),
+  });
   assert.notDeepEqual(listCommandsInside(harness), []);
 });
 
@@ -99,7 +106,12 @@ test('leaves a lookup out of the baseline that already fails', async () => {
   damageByKind.resolver.set(harness.world.guest(120), harness.world, true);
   damageByKind.service.set(harness.world.guest(120), harness.world, true);
   const baseline = await take(harness);
-  assert.deepEqual(baseline?.system, { booted: true, failedUnits: ['sync-data.service'], mounts: ['/'] });
+  assert.deepEqual(summarizeWorkloads(baseline?.system), {
+    workloads: [...webServerWorkloads, 'sync-data.service failed'],
+    booted: true,
+    failedUnits: ['sync-data.service'],
+    mounts: ['/'],
+  });
   assert.deepEqual(await compare(harness, { ...baseline, probes: ['its shell'] }), [{ name: 'its shell' }]);
 });
 
@@ -159,7 +171,12 @@ test('uses the last address if the guest reports none, and fails the check if th
 
 test('reaches a guest without an agent over SSH, and falls back to its SSH address', async () => {
   const harness = await createHarness({ ...shop, config: {} }, { guests: { patch: { 120: { name: 'shop', ssh: `root@${address}` } } } });
-  assert.deepEqual(await take(harness), { ...identity, probes: ['its shell'], address, system });
+  assert.deepEqual(summarizeWorkloads(await take(harness)), {
+    ...identity,
+    probes: ['its shell'],
+    address,
+    system: { ...system, workloads: webServerWorkloads },
+  });
   breakAddressQuery(harness);
   assert.deepEqual(await compare(harness, { probes: ['tcp://:80'] }), [{ name: 'tcp://:80' }]);
 });

@@ -21,6 +21,7 @@ import { PauseError } from '../../../src/model/run/pause.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { listPassingServiceChecks } from '../../../src/stages/os-patching/verification/service-probes.ts';
 import { EngineHarness } from '../harness.ts';
+import { summarizeWorkloads, webServerWorkloads } from '../../builders/workloads.ts';
 
 const address = '10.99.7.20';
 const withAgent: GuestSpec = { on: 'pve2', config: { agent: '1' }, inside: {} };
@@ -63,8 +64,12 @@ async function acceptAsDown(harness: EngineHarness, ...guestsDown: readonly numb
 test('records a baseline for each guest that can be probed, with one ping each', async () => {
   const harness = await createRun(checkingShop);
   await harness.drive(recordBaselines(harness, 110, 120, 121));
-  assert.deepEqual(harness.events, [
-    probed('pve2', { ...shop, probes: ['guest-agent', 'its shell', 'tcp://:80'], address, system }, cache),
+  assert.deepEqual(summarizeWorkloads(harness.events), [
+    probed(
+      'pve2',
+      { ...shop, probes: ['guest-agent', 'its shell', 'tcp://:80'], address, system: { ...system, workloads: webServerWorkloads } },
+      cache,
+    ),
   ]);
   assert.equal(countPings(harness), 2);
   assert.ok(harness.elapsedMs < 5000);
@@ -87,7 +92,9 @@ for (const [misses, probes] of [
     const harness = await createRun(checkingShop);
     missPings(harness, misses);
     await harness.drive(recordBaselines(harness, 120));
-    assert.deepEqual(harness.events, [probed('pve2', { ...shop, probes, address, system })]);
+    assert.deepEqual(summarizeWorkloads(harness.events), [
+      probed('pve2', { ...shop, probes, address, system: { ...system, workloads: webServerWorkloads } }),
+    ]);
     assert.equal(countPings(harness), 3);
   });
 
@@ -325,8 +332,14 @@ test('of the VMs that migrate live, only those with checks get a baseline, and o
   const harness = await createRun({ guests: { patch: { ...checkingShop.guests.patch, 121: 'cache' } } });
   await harness.drive(recordMigratedBaselines(harness));
   await harness.drive(recordMigratedBaselines(harness));
-  assert.deepEqual(harness.events, [
-    probed('pve2', { ...shop, probes: ['guest-agent', 'its shell', 'tcp://:80'], address, system, isMigratedLive: true }),
+  assert.deepEqual(summarizeWorkloads(harness.events), [
+    probed('pve2', {
+      ...shop,
+      probes: ['guest-agent', 'its shell', 'tcp://:80'],
+      address,
+      system: { ...system, workloads: webServerWorkloads },
+      isMigratedLive: true,
+    }),
   ]);
 });
 

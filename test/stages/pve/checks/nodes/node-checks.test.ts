@@ -582,7 +582,8 @@ testCheck('failed-units', [
     clusterWithNodeFacts({ failedUnits: knownValue(['logrotate.service']) }),
     ['info', /1 unit on pve2 has already failed/, /logrotate/],
   ],
-  ['unknown failed units stop nobody', clusterWithNodeFacts({ failedUnits: unknownValue('x') }), 'nothing'],
+  ['unknown failed units stop the run', clusterWithNodeFacts({ failedUnits: unknownValue('x') }), ['unknown', /units of pve2/]],
+  ['so do unknown restart counts', clusterWithNodeFacts({ restartingUnits: unknownValue('x') }), ['unknown', /units of pve2/]],
 ]);
 
 testCheck('boot-facts', [
