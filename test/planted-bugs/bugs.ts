@@ -479,7 +479,7 @@ guests:
   110:
     { kind: lxc, name: web, on: pve1, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], services: [nginx.service], loses-services: [nginx.service] } }
 config: { guests: { patch: { 110: web } } }`,
-    ports: (real) => withRewrittenOutput(real, repeatFirstOutput(/^(systemctl list-units|ss) /)),
+    ports: (real) => withRewrittenOutput(real, repeatFirstOutput(/^(systemctl list-units|env TZ=UTC0 systemctl|ss) /)),
   },
   {
     invariant: 14,
@@ -629,7 +629,7 @@ guests:
 config: { guests: { patch: { 110: { name: ci, snapshot: true } } } }`,
     ports: (real) =>
       withRewrittenOutput(real, ({ argv }, { stdout }) =>
-        argv[0] === 'docker' && argv[1] === 'inspect' ? stdout.replace(/ no$/gm, ' always') : stdout,
+        argv[0] === 'docker' && argv[1] === 'inspect' ? stdout.replaceAll(' no ', ' always ') : stdout,
       ),
   },
   {

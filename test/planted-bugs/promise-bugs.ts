@@ -172,7 +172,10 @@ guests: { 140: { kind: lxc, on: pve3, config: { mp0: '/srv/films,mp=/data' } } }
     scenario: `${oneNodeDue}guests: { 120: { kind: lxc, name: feeds, on: pve2, memory: 1GiB, inside: {} } }
 config: { guests: { patch: { 120: feeds } } }
 do: [{ when: start, guest: 120, restarts-without: service }]`,
-    ports: (real) => withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('--failed') ? '' : stdout)),
+    ports: (real) =>
+      withRewrittenOutput(real, ({ argv }, { stdout }) =>
+        argv.includes('*.service') ? stdout.replaceAll('=failed', '=inactive') : stdout,
+      ),
   },
   {
     invariant: 52,
