@@ -36,8 +36,9 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
     vmid,
     title,
     span: [fromMs, toMs],
+    watchedMs = 0,
   } of [...listRequestedOutages(state), ...listLateShutdownOutages(state), ...listNodeRebootOutages(state), ...listStepOutages(run)]) {
-    const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs)];
+    const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs) - watchedMs];
     const known = guests.get(vmid);
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
     else known.spans.push(span);
@@ -75,6 +76,8 @@ interface Outage {
   readonly title: string;
   /** Both times are exactly as the journal holds them. */
   readonly span: Span;
+  /** For this long at the end of the span, the guest was back and only being watched. */
+  readonly watchedMs?: number | undefined;
 }
 
 /** Lists the outages that a step causes by itself. Unlike those of a drain or return, they have no events of their own. */
@@ -186,11 +189,9 @@ function listRollbackOutages(state: TimedRun): readonly Outage[] {
       return [];
     const { vmid } = step.guest;
     const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/prove`);
-    const toMs =
-      verification?.status === 'done'
-        ? verification.endedAtMs - (verification.watchedMs ?? 0)
-        : findRecoveryTimeMs(vmid, known.endedAtMs, state);
-    return [{ vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, toMs] }];
+    const toMs = verification?.status === 'done' ? verification.endedAtMs : findRecoveryTimeMs(vmid, known.endedAtMs, state);
+    const watchedMs = verification?.status === 'done' ? verification.watchedMs : undefined;
+    return [{ vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, toMs], watchedMs }];
   });
 }
 
@@ -237,7 +238,7 @@ function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
     const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
     const downAtMs = following?.how === 'start' ? following.startedAtMs : known.wentDown && fromMs;
     const toMs = rollback?.span[1] ?? (downAtMs === undefined ? undefined : findRecoveryTimeMs(vmid, downAtMs, state));
-    return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs] }];
+    return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs], watchedMs: rollback?.watchedMs }];
   });
 }
 
