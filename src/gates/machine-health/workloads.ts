@@ -82,7 +82,8 @@ function judgeRunning(before: Workload, now: Workload | undefined): WorkloadFind
     case 'running':
       return undefined;
     case 'unhealthy':
-      return before.state === 'running' && isServer(before) ? { weight: 'broken', symptom: 'unhealthy' } : undefined;
+      // A container is also unhealthy while it migrates its database.
+      return before.state === 'running' && isServer(before) ? { weight: 'doubtful', symptom: 'unhealthy' } : undefined;
     case 'failed':
       return { weight: weighFailure(before, now), symptom: 'failed' };
     case 'starting':
@@ -142,8 +143,8 @@ export function describeFailedUnit(name: string): string {
 /** Lists only what has failed. Outside a machine's own turn, what is merely stopped may have been stopped by its administrator. */
 export function listFailures(workloads: readonly JudgedWorkload[]): readonly string[] {
   return workloads.flatMap((judged) => {
+    if (judged.finding?.symptom === 'unhealthy') return describeFinding(judged, 'unhealthy');
     if (judged.finding?.weight !== 'broken') return [];
-    if (judged.finding.symptom === 'unhealthy') return describeFinding(judged, 'unhealthy');
     return judged.finding.symptom === 'failed' ? describeFailedUnit(judged.subject.name) : [];
   });
 }

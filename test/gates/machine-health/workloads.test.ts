@@ -96,7 +96,7 @@ const rows: readonly (readonly [title: string, before: Fields | undefined, now: 
   ['a removed container', container, [], 'doubtful vanished'],
   ['a missing task of a Swarm', { ...container, trigger: 'swarm' }, [], 'broken down'],
   ['a task that has moved in its Swarm', { ...container, ...onDemand }, [], 'harmless down'],
-  ['a container that has become unhealthy', container, [{ state: 'unhealthy' }], 'broken unhealthy'],
+  ['a container that has become unhealthy', container, [{ state: 'unhealthy' }], 'doubtful unhealthy'],
   ['the same without a restart policy', { ...container, ...manual }, [{ state: 'unhealthy' }], ''],
   ['a container that is always unhealthy', { ...container, state: 'unhealthy' }, [{}], ''],
 ];
