@@ -11,7 +11,7 @@ interface Update {
   readonly change?: string;
   /** A shell script that runs in the guest after the application's own setup. */
   readonly setup?: string;
-  /** Replaces the application's request after the update. One that lasts notices a crash that a short one would miss. */
+  /** Replaces the application's request after the update. A long request notices a crash that a short one would miss. */
   readonly longRequest?: string;
   /** What the guest's entry in proxroll's configuration has besides the snapshot. */
   readonly settings?: { readonly reboot?: 'always'; readonly checks?: readonly string[] };

@@ -12,7 +12,7 @@ const commonFormat =
 /** Podman's releases disagree on the name of the health field, and the `docker` command may be Podman. */
 const format = `${commonFormat} {{json .State}}`;
 
-/** Describes the containers with these names. One that does not exist is left out. */
+/** Describes the containers with these names. A container that does not exist is left out. */
 export function containerFactsQuery(engine: ContainerEngine, names: readonly string[]): Query<readonly Workload[]> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, engine, 'inspect', '--type=container', '--format', format, ...names.map(assertNotCliOption)),

@@ -5,7 +5,7 @@ function parseSocket(socket: string): { readonly port: string; readonly isLocal:
 }
 
 /**
- * A port may move to another socket, as from `0.0.0.0:22` to `*:22` when `ssh.socket` takes over. One that has moved to the loopback
+ * A port may move to another socket, as from `0.0.0.0:22` to `*:22` when `ssh.socket` takes over. A port that has moved to the loopback
  * address is closed to its clients.
  */
 export function isPortStillOpen(socket: string, current: readonly string[]): boolean {

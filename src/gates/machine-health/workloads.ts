@@ -155,7 +155,7 @@ export function listCrashingSince(workloads: readonly JudgedWorkload[], sinceUpd
 
 /**
  * Decides from one reading, some time after an update, whether a workload keeps crashing. Its restarts count as over once it has run for
- * three times their average interval. One that already restarted itself regularly before the update never counts.
+ * three times their average interval. A workload that already restarted itself regularly before the update never counts.
  */
 function keepsCrashing({ before, now }: JudgedWorkload, sinceUpdateMs: number): boolean {
   if (before === undefined || now === undefined || !isServer(before) || getBaselineCondition(before) !== 'steady') return false;
