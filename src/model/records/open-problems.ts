@@ -1,6 +1,7 @@
 /** The list of open problems that `status`, the web UI, the metrics and the messages all show. */
 import { omitUndefined } from '../omit-undefined.ts';
 import { problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
+import { parseAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
 
 export interface MachineProblem {
   readonly machine: string;
@@ -9,7 +10,13 @@ export interface MachineProblem {
   readonly summary: string;
   /** What the last refresh still found wrong with a damaged machine. */
   readonly evidence?: string;
+  readonly steps: readonly AdviceStep[];
+  /** The steps as one line, for JSON. */
   readonly remedy?: string;
+  /** True for the possible damage of a failed upgrade, until somebody has inspected the machine. */
+  readonly isUnconfirmed?: true;
+  /** True if the machine is excluded from patching, so that it is neither inspected nor reminded of. */
+  readonly isUnwatched?: true;
   readonly sinceMs: number;
   readonly run?: string;
 }
@@ -38,6 +45,8 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
         kind,
         summary,
         sinceMs,
+        steps: parseAdviceSteps(remedy ?? ''),
+        ...(repair?.isConfirmed === false ? { isUnconfirmed: true as const } : {}),
         ...omitUndefined({ vmid: guest?.vmid, remedy, run, evidence: repair?.evidence }),
       })),
     )

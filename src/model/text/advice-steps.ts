@@ -1,0 +1,17 @@
+/** Advice is a list of steps, with the best one first. Each view renders them in its own layout. */
+import { splitAdvice } from './advice-parts.ts';
+
+export interface AdviceStep {
+  /** It is empty if the command needs no introduction. */
+  readonly text: string;
+  readonly command?: string;
+}
+
+/** Converts advice that a journal has stored as one line. */
+export function parseAdviceSteps(advice: string): readonly AdviceStep[] {
+  return splitAdvice(advice).flatMap(({ kind, text }, index, parts): AdviceStep[] => {
+    const [previous, next] = [parts[index - 1], parts[index + 1]];
+    if (kind === 'command') return [{ text: previous?.kind === 'prose' ? previous.text.replace(/:$/, '') : '', command: text }];
+    return next?.kind === 'command' ? [] : [{ text }];
+  });
+}
