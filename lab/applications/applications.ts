@@ -109,3 +109,12 @@ export const uuidd: Application = { ...baseSystem, request: 'uuidd --time' };
 
 /** polkit stays once D-Bus has started it, and systemd-hostnamed exits when it is idle. */
 export const dbusServices: Application = { packages: ['polkitd'], request: 'pkaction >/dev/null && hostnamectl hostname' };
+
+/** The worker runs under supervisord, and has no port. */
+export const supervisor: Application = {
+  packages: ['supervisor', 'inotify-tools'],
+  setup: `mkdir /srv/inbox
+    printf '[program:worker]\\ncommand=inotifywait --monitor --recursive -o /srv/seen /srv/inbox\\n' >/etc/supervisor/conf.d/worker.conf
+    systemctl restart supervisor`,
+  request: 'job=$(basename $(mktemp -p /srv/inbox)); sleep 2; grep $job /srv/seen',
+};

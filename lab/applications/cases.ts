@@ -47,12 +47,14 @@ const userService = { ...mosquitto, application: apps.userService, ...withRestar
 const fail2ban = { application: apps.fail2ban, packages: ['fail2ban'] };
 /** Debian's package leaves the old engine running, so the new one starts only with the restart for its fix. */
 const docker: Update = { application: apps.docker, packages: ['docker.io'], isSecurityFix };
+const supervisor = { application: apps.supervisor, packages: ['inotify-tools', 'supervisor'] };
 const pythonPackages = ['python3\\.\\d+-minimal', 'python3\\.\\d+'];
 
 const failFirstStart = "[Service]\nRestartSec=3\nExecStartPre=+/bin/sh -c '! mkdir /run/first-start'";
 
 const soundUpdates: Readonly<Record<string, Update>> = {
   docker,
+  supervisor,
   postgresql,
   mariadb,
   redis: { ...redis, isSecurityFix },
@@ -84,6 +86,7 @@ const soundUpdates: Readonly<Record<string, Update>> = {
 
 const breakingUpdates: Readonly<Record<string, Update>> = {
   'container-crash': { ...docker, change: shipFile('etc/default/docker', 'DOCKER_OPTS="--default-ulimit nofile=512:512"') },
+  'supervisor-worker': { ...supervisor, change: removeName('usr/bin/inotifywait', 'recursive') },
   'postfix-port': { ...postfix, change: migrate('postconf -MX smtp/inet') },
   'user-service-option': { ...userService, change: removeName('usr/sbin/mosquitto', 'max_queued_bytes') },
   'postgresql-extension': { ...postgresql, change: removeName('usr/lib/postgresql/*/lib/pg_stat_statements.so', 'Pg_magic_func') },

@@ -55,6 +55,8 @@ const mayBeSilent = new Set([
     'applianceDetectionFilesQuery',
     'openrcStartedServicesQuery',
     'openrcCrashedServicesQuery',
+    'supervisedProgramsQuery',
+    'autostartedProgramsQuery',
     'aptSettingsQuery',
     'journalWarningsQuery',
     'startJobsQuery',

@@ -1,6 +1,6 @@
 /**
  * Reads the services and containers of a machine. The caller adds `workloadQueries` to its own batch, because each round trip into a guest
- * costs a second. Further ones are needed only for containers, users' services, and services that have stopped.
+ * costs a second. Further ones are needed only for containers, supervisord, users' services, and services that have stopped.
  */
 import type { HostShell } from '../../clients/core/command.ts';
 import { ifInstalled, runQueries, runQueryList, type QueryResults } from '../../clients/core/query.ts';
@@ -26,6 +26,8 @@ import {
   type WorkloadReading,
 } from '../../model/health/workload.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { autostartedProgramsQuery, supervisedProgramsQuery } from '../../clients/linux/supervisor.ts';
+import { isSupervisedProgram, toSupervisedWorkload } from '../../model/health/supervised-programs.ts';
 
 const unitPatterns = ['*.service', '*.target'];
 const maxUsers = 16;
@@ -48,8 +50,9 @@ type Workloads = QueryResult<readonly Workload[]>;
  */
 export async function readWorkloads(hostShell: HostShell, first: FirstResults, expected?: readonly WorkloadId[]): Promise<WorkloadReading> {
   const getNames = (wanted: Workload['kind']): readonly string[] | undefined =>
-    expected?.flatMap(({ kind, name }) => (kind === wanted ? name : []));
-  const service = await readServices(hostShell, first, getNames('service'));
+    expected?.flatMap(({ kind, name }) => (kind === wanted && !isSupervisedProgram(name) ? name : []));
+  const units = await readServices(hostShell, first, getNames('service'));
+  const service = concatenate([units, knownValue(await readSupervisedPrograms(hostShell, first, valueOrDefault(units, [])))]);
   const container = await readContainers(hostShell, first, valueOrDefault(service, []), getNames('container') ?? []);
   const addAges = (workloads: Workloads): Workloads => mapQueryResult(workloads, (all) => all.map((one) => addAge(one, first)));
   return { service: addAges(service), container: addAges(container) };
@@ -89,6 +92,28 @@ async function readServices(hostShell: HostShell, { units, triggers }: FirstResu
   const isLingering = ({ name }: Workload): boolean => uids.some((uid) => name === `user@${uid}.service`);
   return mapQueryResult(concatenate(results), (all) =>
     all.map((one): Workload => (isLingering(one) ? { ...one, startMode: 'boot' } : one)),
+  );
+}
+
+/** The control socket of supervisord is optional. If it stops answering after an update, its programs have vanished, which is doubtful. */
+async function readSupervisedPrograms(
+  hostShell: HostShell,
+  { nowMs }: FirstResults,
+  services: readonly Workload[],
+): Promise<readonly Workload[]> {
+  const supervisor = services.find((service) => /^supervisord?(\.service)?$/.test(service.name) && isRunning(service));
+  if (supervisor === undefined || !nowMs.known) return [];
+  const answers = combineQueryResults(
+    await runQueries(hostShell, { programs: supervisedProgramsQuery, autostarted: autostartedProgramsQuery }),
+  );
+  const { programs, autostarted } = valueOrDefault(answers, { programs: [], autostarted: [] });
+  return programs.map((program) =>
+    toSupervisedWorkload(
+      program,
+      autostarted.some((name) => name === program.name),
+      supervisor,
+      nowMs.value,
+    ),
   );
 }
 

@@ -25,6 +25,8 @@ const workloadSchema = z.object({
   hasExitedCleanly: z.literal(true).optional(),
   /** The automatic restarts since it was last started in another way. */
   restarts: z.number(),
+  /** It stands in for the restart count, which supervisord lacks. */
+  pid: z.number().optional(),
   /** The time of its last start, by the machine's clock. */
   startedAtMs: z.number().optional(),
   ageMs: z.number().optional(),

@@ -112,7 +112,7 @@ function toSample({ before, now, finding }: JudgedWorkload): readonly WatchSampl
       isUp: finding === undefined,
       restarts: now?.restarts ?? 0,
       ageMs: isUntouched ? Infinity : (now?.ageMs ?? 0),
-      generation: before.trigger === 'swarm' ? now?.startedAtMs : undefined,
+      generation: before.trigger === 'swarm' ? now?.startedAtMs : now?.pid,
     },
   ];
 }

@@ -184,3 +184,39 @@ test('notices the crash of a daemon that OpenRC still lists as started', async (
   const { regressions } = compareHealth(baseline, await observeMachine(connect({ ...openrc, 'rc-status': 'nginx\n' }), baseline));
   assert.deepEqual(regressions, ['service nginx is not running', 'nginx has failed']);
 });
+
+async function compareSupervised(before: string, after: string | number, mode = 'auto') {
+  const supervise = (status: string | number) =>
+    connect({
+      'systemctl show': unit('supervisor.service'),
+      'date ': '1800000000\n',
+      'supervisorctl status': typeof status === 'number' ? status : `queue:w0                         ${status}\n`,
+      'supervisorctl avail': `queue:w0                         in use    ${mode}      999:999\n`,
+    });
+  const baseline = await observeBaseline(supervise(before));
+  return compareHealth(baseline, await observeMachine(supervise(after), baseline));
+}
+
+const oldWorker = 'RUNNING   pid 54, uptime 3 days, 0:00:07';
+
+test('notices a worker that supervisord has given up', async () => {
+  const { regressions } = await compareSupervised(oldWorker, 'FATAL     Exited too quickly (process log may have details)');
+  assert.equal(regressions[0], 'service queue:w0 under supervisord is not running');
+});
+
+test('doubts the workers of a supervisord that no longer answers', async () => {
+  const { regressions, doubts } = await compareSupervised(oldWorker, 4);
+  assert.deepEqual([regressions, doubts], [[], ['service queue:w0 under supervisord no longer exists']]);
+});
+
+test('does not expect a worker back that was started by hand', async () => {
+  const { regressions, doubts } = await compareSupervised(oldWorker, 'STOPPED   Not started', 'manual');
+  assert.deepEqual([...regressions, ...doubts], []);
+});
+
+test('counts the new processes of a worker as crashes, unless it was already exiting regularly', async () => {
+  const listWatched = async (before: string) =>
+    (await compareSupervised(before, 'RUNNING   pid 77, uptime 0:00:02')).samples.flatMap(({ generation }) => generation ?? []);
+  assert.deepEqual(await listWatched(oldWorker), [77]);
+  assert.deepEqual(await listWatched('RUNNING   pid 54, uptime 0:00:20'), []);
+});
