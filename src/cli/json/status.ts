@@ -29,7 +29,7 @@ import { plan, targetsField } from './plan.ts';
 import { scheduleNameField, scheduleStatus } from './schedules.ts';
 import { lostDrain, temporaryChanges } from './temporary-changes.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { problemKinds } from '../../model/records/machine-record.ts';
+import { openProblem } from './open-problem.ts';
 
 type RunStatus = ReturnType<typeof buildRunStatusJson>;
 type Progress = NonNullable<RunStatus['progress']>;
@@ -173,17 +173,6 @@ const lastStart = object<NonNullable<ClusterStatus['lastStart']>>({
   trigger: [oneOf('timer', 'operator'), 'Who tried to start the run.'],
   atMs: [number, 'When.'],
   findings: [findings, 'What prevents the run.'],
-});
-
-const openProblem = object<MachineProblem>({
-  machine: [text, 'The name in plans and logs.'],
-  vmid: [optional(number), 'The VMID, if it is a guest.'],
-  kind: [oneOf(...problemKinds), 'The kind of problem. `damage` and `worse` make `status` exit with 6.'],
-  summary: [text, 'What is wrong.'],
-  evidence: [optional(text), 'What the last refresh still found wrong with a damaged machine.'],
-  remedy: [optional(text), 'What to do.'],
-  sinceMs: [number, 'When the problem began.'],
-  run: [optional(text), 'The run that the summary comes from.'],
 });
 
 const clusterStatusFields: Fields<ClusterStatus> = {
