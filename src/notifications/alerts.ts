@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { notificationKinds, notificationSeverities } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { isWorsening, type MachineRecord } from '../model/records/machine-record.ts';
-import { problemLabels } from '../model/records/open-problems.ts';
+import { listOpenProblems, problemLabels } from '../model/records/open-problems.ts';
 
 const alertSchema = z.object({
   /**
@@ -87,25 +87,23 @@ function isLasting({ source }: Alert): boolean {
 
 /** The possible damage of a failed upgrade becomes an alert of its own only once somebody has seen it. */
 export function listMachineAlerts(records: readonly MachineRecord[]): readonly Alert[] {
-  return records.flatMap(({ title, guest, problems }) =>
-    problems
-      .filter(({ repair }) => repair?.isConfirmed !== false)
-      .map(({ kind, summary, remedy, sinceMs, run, repair }): Alert => ({
-        source: 'machine',
-        ...omitUndefined({ run }),
-        subject: title,
-        key: `${guest?.vmid ?? title}/${kind}`,
-        label: problemLabels[kind],
-        detail: [
-          summary,
-          ...(repair?.evidence === undefined || summary.includes(repair.evidence) ? [] : [`now: ${repair.evidence}`]),
-          ...(remedy === undefined ? [] : [`next: ${remedy}`]),
-        ].join('; '),
-        sinceMs,
-        alarm: {
-          kind: isWorsening(kind) ? 'unhealthy' : 'finished',
-          severity: kind === 'damage' || kind === 'worse' || kind === 'failure' ? 'error' : 'warning',
-        },
-      })),
-  );
+  return listOpenProblems(records)
+    .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
+    .map(({ machine, vmid, kind, summary, evidence, remedy, sinceMs, run }): Alert => ({
+      source: 'machine',
+      ...omitUndefined({ run }),
+      subject: machine,
+      key: `${vmid ?? machine}/${kind}`,
+      label: problemLabels[kind],
+      detail: [
+        summary,
+        ...(evidence === undefined || summary.includes(evidence) ? [] : [`now: ${evidence}`]),
+        ...(remedy === undefined ? [] : [`next: ${remedy}`]),
+      ].join('; '),
+      sinceMs,
+      alarm: {
+        kind: isWorsening(kind) ? 'unhealthy' : 'finished',
+        severity: kind === 'damage' || kind === 'worse' || kind === 'failure' ? 'error' : 'warning',
+      },
+    }));
 }

@@ -8,7 +8,8 @@ import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import { findMachineRecord, type MachineRecord, findProblem } from '../../model/records/machine-record.ts';
+import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
+import { listOpenProblems } from '../../model/records/open-problems.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, getScheduleName } from '../../model/run/run-schedule.ts';
 import { addEndedAlerts, buildAlertNotifications } from '../../notifications/alert-messages.ts';
@@ -138,11 +139,9 @@ function isSettledByRun({ source, schedule, run }: Alert, state: RunState): bool
 
 /** Lists the warnings and the remaining work of a run, apart from what an open problem already stands for. */
 function listRemarks(left: readonly string[], state: RunState, records: readonly MachineRecord[]): readonly string[] {
-  const known = records.filter(({ problems }) =>
-    problems.some(({ run, kind }) => run === state.run || kind === 'damage' || kind === 'repository'),
-  );
+  const known = listOpenProblems(records).filter(({ run, kind }) => run === state.run || kind === 'damage' || kind === 'repository');
   return [...omitExpectedWork(left, state), ...state.warnings.map(({ subject, headline }) => `${subject}: ${headline}`)]
-    .filter((text) => !known.some(({ title }) => text.startsWith(`${title}: `)))
+    .filter((text) => !known.some(({ machine }) => text.startsWith(`${machine}: `)))
     .map(omitCounts);
 }
 
@@ -159,11 +158,9 @@ function isRoutinePlan({ nodePlans, machines = [] }: Plan, records: readonly Mac
       const record = findMachineRecord(records, node);
       const isRetry =
         record?.lastTurn?.result !== 'rolled-back' &&
-        record?.problems.some(({ kind, isOfCommand }) => (kind === 'failure' || kind === 'unpatched') && isOfCommand !== true) === true;
+        listOpenProblems(record === undefined ? [] : [record]).some(({ kind }) => kind === 'failure' || kind === 'unpatched');
       const has = (kind: string): boolean => steps.some((step) => isStepOfKind(step, kind));
-      // A command that fails again may keep the turn from reaching its restart.
-      const willRestart = has('restart') && findProblem(record, 'failure')?.isOfCommand !== true;
-      return isRetry || (has('update-app') && !willRestart && (set?.changes.length ?? 0) === 0);
+      return isRetry || (has('update-app') && !has('restart') && (set?.changes.length ?? 0) === 0);
     })
   );
 }
