@@ -21,6 +21,8 @@ export interface SimBackup {
   readonly compression: string | undefined;
   notes: string | undefined;
   isProtected: boolean;
+  /** True if it has failed the backup server's verification. */
+  isCorrupt?: boolean;
   readonly owner: BackupOwner;
   /** The backup belongs to an earlier guest with this VMID. */
   readonly isOfDestroyed?: boolean;

@@ -131,7 +131,8 @@ export function findRecentBackup(
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
   config: Pick<Config, 'backups'>,
 ): BackupVolume | undefined {
-  const newest = findNewest(existing.filter(({ kind, atMs }) => kind === guest.kind && atMs <= takenAtMs + maxClockLeadMs));
+  const intact = existing.filter(({ isCorrupt }) => isCorrupt !== true);
+  const newest = findNewest(intact.filter(({ kind, atMs }) => kind === guest.kind && atMs <= takenAtMs + maxClockLeadMs));
   if (newest === undefined) return undefined;
   const backupListings = [{ storage: '', backups: knownValue([newest]) }];
   const limit = getMaxBackupAgeMs(config) === undefined ? { backups: { newest: '24h' } } : config;

@@ -16,6 +16,7 @@ export function printStoredBackups(process: SimProcess, storage: string, vmid: s
       format: world.backups.getFormat(backup),
       ...(backup.notes === undefined ? {} : { notes: backup.notes }),
       ...(backup.isProtected ? { protected: 1 } : {}),
+      ...(backup.isCorrupt === true ? { verification: { state: 'failed' } } : {}),
       size: backup.bytes ?? 1,
       subtype: backup.kind,
       vmid: backup.vmid,

@@ -35,7 +35,7 @@ function copyBackups(
   { storages }: WorldSpec,
   nowMs: number,
 ): Partial<GuestSpec> {
-  const own = valueOrDefault(listed, []).filter((volume) => volume.kind === kind);
+  const own = valueOrDefault(listed, []).filter((volume) => volume.kind === kind && volume.isCorrupt !== true);
   return {
     // The guest's last backup is among the listed ones if it is on this storage, so only its log is kept.
     backup: backup === 'none' || (backup.storage ?? storage) !== storage ? backup : { ...backup, deleted: true },

@@ -34,6 +34,8 @@ export interface BackupVolume extends StoredBackup {
   readonly isProtected: boolean;
   readonly bytes?: number;
   readonly notes?: string;
+  /** True if it has failed the backup server's verification. It protects nothing, but still takes space and may be protected. */
+  readonly isCorrupt?: true;
 }
 
 /** The newest backup of each guest on one storage. */

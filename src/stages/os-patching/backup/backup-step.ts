@@ -175,6 +175,10 @@ async function probeBackup(step: MachineStep, context: RunContext): Promise<Step
   }
   const existing = await listBackupsOrSkip(step, context);
   const made = job.kind === 'succeeded' ? findNewest(existing.filter((backup) => findRunInBackupNotes(backup) === run)) : undefined;
+  if (made?.isCorrupt === true) {
+    await removeSystemdJob(hostShell, unit, 'succeeded');
+    throw createBackupFailure(step, 'is corrupt', { why: `${made.volume} has failed verification`, remedy: 'check the backup server' });
+  }
   // A backup may take longer than `backups.newest` allows it to be old, but the run may also have been down for days since it ended.
   const stepAgeMs = measureAge(readTimeline(context), getStepStartMs(step, context)).ms;
   const isFresh = stepAgeMs <= 2 * minutesToMs(context.runtime.config.deadlines.drain);

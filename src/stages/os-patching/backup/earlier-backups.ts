@@ -75,10 +75,11 @@ export async function makeRoomForBackup(
   const shortage = findProtectionShortage(row, guest.kind, volumes);
   const isListed = (name: string | undefined): boolean =>
     volumes.some((other) => other.volume === name && findOwningRun(other) !== undefined);
-  const spare = tracker
+  const candidates = tracker
     .list()
-    .filter((copy) => copy.state === 'kept' && copy.heldFor !== 'failure' && tracker.isHistoryComplete(copy) && isListed(copy.name))
-    .at(-1);
+    .filter((copy) => copy.state === 'kept' && copy.heldFor !== 'failure' && tracker.isHistoryComplete(copy) && isListed(copy.name));
+  const corrupt = candidates.find(({ name }) => volumes.some(({ volume, isCorrupt }) => volume === name && isCorrupt === true));
+  const spare = corrupt ?? candidates.at(-1);
   if (shortage === undefined || spare === undefined) return shortage;
   if (
     findProtectionShortage(

@@ -51,6 +51,7 @@ async function describeRestores(
     const found = valueOrDefault(listed, []).find((other) => other.volume === volume);
     if (!listed.known) notes.push(`${subject} is ${volume}, but storage ${storage} on ${node} cannot be read: ${listed.why}`);
     else if (found === undefined) notes.push(`${subject} is no longer on storage ${storage}, and a newer one may hold the damage`);
+    else if (found.isCorrupt === true) notes.push(`${subject} is ${volume}, but it has failed the backup server's verification`);
     else
       notes.push(
         `${subject} was kept; to restore it as a new guest, run on ${node}: ${restore}`,

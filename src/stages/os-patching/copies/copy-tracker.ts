@@ -11,6 +11,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/run/health.ts';
+import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -50,15 +51,20 @@ export class CopyTracker {
     return applyRunToRecord(this.#before, { ...this.context.state(), unhealthy: this.#unhealthy }).copies ?? [];
   }
 
-  /** Lists the copies to delete. Each is tried once in a run, and the run's own snapshot is left to its turn. */
-  listSurplus(): readonly GuestCopy[] {
+  /**
+   * Lists the copies to delete. Each is tried once in a run, and the run's own snapshot is left to its turn.
+   *
+   * @param ignored - The names of copies that must not take the place of another.
+   */
+  listSurplus(ignored: readonly string[] = []): readonly GuestCopy[] {
     const { run, copyChecks = [] } = this.context.state();
     const failed = copyChecks.filter(({ subject, copy }) => subject === this.#before.title && copy.state === 'undeletable');
     const guest = valueOrDefault(this.context.getClusterState().guests, []).find(({ vmid }) => vmid === this.#before.guest?.vmid);
     // While the guest's name is unknown, so is the setting of an entry with that name.
     const keepsSnapshot =
       guest !== undefined && (guest.name === '' || getGuestSettings(this.context.runtime.config, guest).snapshot === 'keep');
-    return listSurplusCopies(this.list(), run, keepsSnapshot).filter(
+    const copies = this.list().filter(({ name = '' }) => !ignored.includes(name));
+    return listSurplusCopies(copies, run, keepsSnapshot).filter(
       (copy) => (copy.backup !== undefined || copy.run !== run) && !failed.some((check) => isSameCopy(check.copy, copy)),
     );
   }
@@ -66,6 +72,12 @@ export class CopyTracker {
   /** Returns false if a journal since the copy is damaged, so that the guest may have failed unnoticed. */
   isHistoryComplete({ run, atMs }: CopyCheck): boolean {
     return run === this.context.state().run || atMs >= (this.#before.gapAtMs ?? 0);
+  }
+
+  /** Returns the copy that the journal of an ended run shows for this guest. */
+  async readCopyOfRun(run: string): Promise<GuestCopy | undefined> {
+    const stored = await readRun(this.context.runtime.ports.store, run);
+    return stored.readable && isRunOver(stored.state) ? findCopyOfTurn(this.#before.title, stored.state) : undefined;
   }
 
   /** Journals a copy's state. A problem is a warning only when it begins, because the record keeps it open. */

@@ -47,7 +47,9 @@ export async function identifyBackups(
       if (known !== undefined) await tracker.record(known, 'foreign');
       continue;
     }
-    const proof = expected.find((copy) => copy.run === run && ((copy.name ?? name) === name || run === currentRun));
+    // Release 0.7.0 dropped a corrupt backup from the record, but the journal of its run still names it.
+    const dropped = known === undefined && listed.isCorrupt === true ? await tracker.readCopyOfRun(run) : undefined;
+    const proof = expected.concat(dropped ?? []).find((copy) => copy.run === run && ((copy.name ?? name) === name || run === currentRun));
     const copy: GuestCopy = { run, name, atMs, state: 'unchecked', backup: { leftOut: [], ...proof?.backup, storage, node } };
     if (proof !== undefined && proof.state !== 'unconfirmed' && atMs >= createdAtMs && tracker.isHistoryComplete(copy)) {
       if (known?.problem === undefined) await tracker.record(copy, 'kept');

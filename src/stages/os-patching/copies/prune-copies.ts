@@ -68,7 +68,7 @@ export async function pruneCopies(tracker: CopyTracker, guest: GuestFacts, scope
     if (tracker.list().some(({ backup }) => backup === undefined) || listEarlierSnapshots(guest, context.state().run).length > 0)
       await identifySnapshots(tracker, target);
     const lists = await lookUpBackups(tracker, { ...guest, node: location.node });
-    for (const copy of tracker.listSurplus()) {
+    for (const copy of listCopiesToDelete(tracker, lists)) {
       if (context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
       if (copy.backup !== undefined) for (const list of lists) await deleteOwnBackup(tracker, copy, list);
       else if (scope === 'all') await deleteOwnSnapshot(tracker, copy, target);
@@ -77,6 +77,12 @@ export async function pruneCopies(tracker: CopyTracker, guest: GuestFacts, scope
   });
   if (error !== undefined)
     await tracker.warn(`its earlier snapshots and backups were not cleaned up: ${error.message}`, 'the next run tries again');
+}
+
+/** A corrupt backup goes when an intact one would, because parts of it can still be restored. No intact copy goes in its favour. */
+function listCopiesToDelete(tracker: CopyTracker, lists: readonly ListedBackups[]): readonly GuestCopy[] {
+  const corrupt = lists.flatMap(({ volumes }) => volumes).flatMap(({ volume, isCorrupt }) => (isCorrupt === true ? volume : []));
+  return [...tracker.listSurplus().filter(({ name = '' }) => corrupt.includes(name)), ...tracker.listSurplus(corrupt)];
 }
 
 /** A guest may have moved away from a local storage, and its setting `backup` may have changed. */

@@ -31,26 +31,34 @@ const volumeSchema = z.object({
 export function storedBackupsQuery(node: string, storage: string): Query<readonly StoredBackup[]> {
   const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
   return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup'] }, z.array(volumeSchema), (volumes) =>
-    volumes.flatMap(toBackup),
+    volumes.filter((row) => !hasFailedVerification(row)).flatMap(toBackup),
   );
 }
 
-/** Lists one guest's complete backups on a storage. It must run on the node, like `storedBackupsQuery`. */
+/** Lists one guest's complete backups on a storage, including corrupt ones. It must run on the node, like `storedBackupsQuery`. */
 export function guestBackupsQuery(node: string, storage: string, vmid: number): Query<readonly BackupVolume[]> {
   const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
   return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup', '--vmid', `${vmid}`] }, z.array(volumeSchema), (rows) =>
     rows.flatMap((row) => {
-      const details = { volume: row.volid, isProtected: row.protected === true, ...omitUndefined({ bytes: row.size, notes: row.notes }) };
+      const optional = omitUndefined({
+        bytes: row.size,
+        notes: row.notes,
+        isCorrupt: hasFailedVerification(row) ? (true as const) : undefined,
+      });
+      const details = { volume: row.volid, isProtected: row.protected === true, ...optional };
       return row.vmid === vmid ? toBackup(row).map((backup) => ({ ...backup, ...details })) : [];
     }),
   );
 }
 
-function toBackup({ volid, subtype: kind, vmid, ctime, size, verification }: z.output<typeof volumeSchema>): readonly StoredBackup[] {
+function hasFailedVerification({ verification }: z.output<typeof volumeSchema>): boolean {
+  return verification?.state === 'failed';
+}
+
+function toBackup({ volid, subtype: kind, vmid, ctime, size }: z.output<typeof volumeSchema>): readonly StoredBackup[] {
   if ((kind !== 'qemu' && kind !== 'lxc') || vmid === undefined || ctime === undefined) return [];
-  // Incomplete backups and those that failed verification are skipped. An unfinished Proxmox Backup Server snapshot has no size, and
-  // Proxmox VE reports its size as 1.
-  if ((size !== undefined && size <= 1) || verification?.state === 'failed') return [];
+  // An unfinished Proxmox Backup Server snapshot has no size, and Proxmox VE reports its size as 1.
+  if (size !== undefined && size <= 1) return [];
   // Archives that someone has renamed are skipped, because Proxmox VE then reports the time of the renaming as `ctime` and guesses the
   // VMID.
   const isRenamed = volid.includes(':backup/vzdump-') && !/:backup\/vzdump-[a-z]+-\d+-\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d\.[a-z]/.test(volid);

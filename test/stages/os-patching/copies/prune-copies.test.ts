@@ -241,3 +241,13 @@ test("forgets a destroyed guest's backup once the administrator has deleted it o
   );
   assert.deepEqual(turn.harness.changingCommands, []);
 });
+
+test('keeps an intact backup beside a newer one that is corrupt', async () => {
+  const turn = await BackupTurn.create({});
+  const tracker = await storeCopies(turn, [addBackup(turn, 1), addBackup(turn, 2), addBackup(turn, 3, {}, { isCorrupt: true })]);
+  await turn.harness.drive(pruneCopies(tracker, getGuestFacts(turn), 'all'));
+  assert.deepEqual(
+    tracker.list().map(({ run }) => run),
+    ['20260202-0400-0000', '20260203-0400-0000'],
+  );
+});
