@@ -89,7 +89,7 @@ export const proofCatalog = {
   },
   nights: {
     usage: 'DEB',
-    summary: 'five runs of the timer while one guest has a broken repository and another a failing command',
+    summary: 'five runs of the timer while one guest has a broken repository, one a failing command and one backups under /mnt',
     variants: [['trixie']],
     cost: { minutes: 8 },
   },

@@ -37,6 +37,7 @@ import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
 import { getNodeSettings } from './config/node-settings.ts';
 import { createAlarmLog } from './cli/actions/alarm-log.ts';
+import { createSandboxAwareShell } from './clients/linux/sandbox.ts';
 
 interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly version: string;
@@ -65,7 +66,9 @@ export async function connect(
     redact: loaded.redact,
   });
   const random = createSystemRandom();
-  const local = createLocalShell({ clock });
+  const direct = createLocalShell({ clock });
+  // systemd sets this variable in every unit. A command that is typed in a terminal has no sandbox.
+  const local = process.env['INVOCATION_ID'] === undefined ? direct : createSandboxAwareShell(direct);
   const keyFiles = config.ssh_keys.length > 0 ? config.ssh_keys : clusterPrivateKeyFiles;
   const ssh = createSshShell({
     clock,

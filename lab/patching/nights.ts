@@ -3,8 +3,10 @@
  *
  * One has a failing `update` command, and one a repository with an unknown key. All must get each night's fix, `status` must name both
  * problems, and at most two snapshots may stay. A run after the repairs must end the problems.
+ *
+ * The third has a bind mount, so it is backed up instead, to a storage under `/mnt` that is read-only inside the service's sandbox.
  */
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
 import type { LabRequest } from '../cli/request.ts';
@@ -25,15 +27,27 @@ import { createVerdict, type Verdict } from '../verification/verdict.ts';
 import { bootGuestSystems } from './systems.ts';
 
 const [failing, vendor, healthy] = [110, 120, 130];
-const buildContainer = (name: string): GuestSpec => ({ on: 'pve1', name, kind: 'lxc', memoryBytes: 512 * MiB });
-const guests = { [failing]: buildContainer('wiki'), [vendor]: buildContainer('charts'), [healthy]: buildContainer('notes') };
-const config = { guests: { default: 'shutdown', patch: { 'type:ct': { snapshot: true }, wiki: { update: 'test -e /root/repaired' } } } };
+const buildContainer = (name: string): GuestSpec => ({ on: 'pve1', name, kind: 'lxc', storage: 'zfs', memoryBytes: 512 * MiB });
+const guests = {
+  [failing]: buildContainer('wiki'),
+  [vendor]: buildContainer('charts'),
+  [healthy]: { ...buildContainer('notes'), backup: 'none', config: { mp0: '/srv/notes,mp=/notes' } },
+} as const;
+const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup' } };
+const patch = {
+  'type:ct': { snapshot: true },
+  wiki: { update: 'test -e /root/repaired' },
+  notes: { snapshot: 'if-possible', backup: 'usb' },
+};
+const config = { guests: { default: 'shutdown', patch } };
 
 export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`five nights with a broken repository and a failing command, ${suite}`);
   const cluster = await LabCluster.make({ suite, nodes: 1, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const world = await attachSimulatedCluster(cluster, guests);
+  const world = await attachSimulatedCluster(cluster, guests, { storages });
+  const storageFolder = join(cluster.node('pve1').host.root, 'mnt/pve/usb');
+  await mkdir(storageFolder, { recursive: true });
   const systems = await bootGuestSystems(cluster, world, labRun);
   const runInGuest = (vmid: number, script: string): Promise<string> => cluster.ssh.run(systems.get(vmid)?.address ?? '', script);
   const readVersion = (vmid: number, name: string): Promise<string> => runInGuest(vmid, `dpkg-query -W -f='\${Version}' ${name}`);
@@ -47,6 +61,9 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
     await waitForServiceEnd(cluster);
     const versions = await Promise.all([failing, vendor, healthy].map((vmid) => readVersion(vmid, 'libfix')));
     expect(`night ${night}: every guest has that night's fix`, versions.join(''), new RegExp(`^(1\\.${night}){3}$`));
+    const backups = world.backups.all.filter(({ owner }) => owner === 'proxroll');
+    expect(`night ${night}: the guest with the bind mount keeps one backup`, backups.map(({ vmid }) => vmid).join(), /^130$/);
+    ageExistingBackups(cluster);
   };
   await installProxroll(cluster, { deb });
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), JSON.stringify(config));
@@ -69,6 +86,8 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
     const snapshots = world.guests.all.map((guest) => guest.snapshots.length).join(' ');
     expect(`night ${night}: only the failing guest keeps snapshots, and at most two`, snapshots, /^[12] 0 0$/);
   }
+  const changes = await print('cat /mnt/pve/usb/changes');
+  expect('the backups of four nights were deleted under /mnt', changes, /^(pvesh set \S+ --protected 0 pvesm free \S+ ){4}$/);
   const turns = (await readLatestJournalEntries(cluster.node('pve1'))).flatMap(({ event }) =>
     event.type === 'steps.planned' && event.wave.startsWith('turn:') ? event.wave : [],
   );
@@ -87,6 +106,16 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
   expect('status shows no problem after the repair', await print('proxroll status; echo "exit $?"'), /^(?!.*(vendor|failed)).*exit 0 $/);
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
+}
+
+/** Makes the storage list its present backups as 25 hours older, because a backup from the last day would serve the next night too. */
+function ageExistingBackups(cluster: LabCluster): void {
+  const [{ asked }, nowS] = [cluster, Date.now() / 1000];
+  const age = (ctime: string): string => (Number(ctime) < nowS ? `${Number(ctime) - 25 * 3600}` : ctime);
+  cluster.asked = async (node, argv, caller) => {
+    const reply = await asked(node, argv, caller);
+    return argv[0] === 'pvesh' ? { ...reply, stdout: reply.stdout.replaceAll(/(?<="ctime":)\d+/g, age) } : reply;
+  };
 }
 
 /** Adds a version to the vendor's repository, signs that with the named key, and returns the path of the archive. */

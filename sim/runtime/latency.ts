@@ -2,11 +2,14 @@
 import type { Argv } from '../../src/ports/shell.ts';
 import type { World } from '../world/world.ts';
 import { restartingUnitsScript } from '../../src/stages/pve/clients/restarting-units.ts';
+import { findWrappedCommand } from './sandbox.ts';
 
 /** Returns the nominal duration of a command, excluding anything that it waits for. */
 export function getCommandLatencyMs(world: World, argv: Argv): number {
   const { latencies } = world;
   switch (argv[0]) {
+    case 'systemd-run':
+      return getCommandLatencyMs(world, findWrappedCommand(argv) ?? ['true']);
     case 'pvesh':
       return latencies.pveshMs;
     case 'qm':

@@ -16,6 +16,8 @@ import {
 import { getCommandLatencyMs } from './latency.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
+import { createSandboxAwareShell } from '../../src/clients/linux/sandbox.ts';
+import { findSandboxRefusal } from './sandbox.ts';
 
 /** One call to the shell port. `runAll` is a single call with several commands. */
 export interface ShellCall {
@@ -164,7 +166,11 @@ export function createSimShell(world: World, { ownNode, hooks = [], getSshPort =
     runAll: (host, commands) => call(host, commands),
     disconnect: () => Promise.resolve(),
   };
-  const shell = limitConcurrentGuestCommands(limitConcurrentPerlTools(all));
+  // Like SSH, the transient unit around a local command is not simulated, except where the sandbox would refuse that command.
+  const sandboxAware = createSandboxAwareShell(all);
+  const run: Shell['run'] = (host, command) =>
+    (host.own && findSandboxRefusal(command.argv) !== undefined ? sandboxAware : all).run(host, command);
+  const shell = limitConcurrentGuestCommands(limitConcurrentPerlTools({ ...all, run }));
 
   return {
     ...shell,
@@ -259,9 +265,9 @@ async function executeCommands(
       });
       continue;
     }
-    // proxroll.service has neither CAP_SYS_BOOT nor the system calls of the `reboot` set (seen with systemd 257).
-    if (sandboxed && argv[0] === 'kexec') {
-      answers.push({ exitCode: 255, stdout: '', stderr: 'kexec_file_load failed: Operation not permitted\n', tookMs: costs[index] ?? 0 });
+    const refusal = sandboxed ? findSandboxRefusal(argv) : undefined;
+    if (refusal !== undefined) {
+      answers.push({ ...refusal, tookMs: costs[index] ?? 0 });
       continue;
     }
     const result = world.start(node, argv, stdin);

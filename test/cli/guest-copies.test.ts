@@ -5,6 +5,7 @@ import type { SimBackup } from '../../sim/cluster/backups.ts';
 import type { GuestSpec, StorageSpec } from '../../sim/world/spec.ts';
 import { readMachineRecords } from '../../src/engine/records/record-store.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { findSandboxRefusal } from '../../sim/runtime/sandbox.ts';
 
 const dayMs = 86_400_000;
 const media: GuestSpec = { kind: 'lxc', name: 'media', on: 'pve1', storage: 'zfs', backup: 'none', inside: { services: ['web.service'] } };
@@ -156,4 +157,48 @@ test('snapshot: keep leaves the newest snapshot of a failed update to the user',
   const { run, listDays } = await createSite('snapshot: keep');
   await run(fails, fails, works);
   assert.deepEqual(listDays(), [3]);
+});
+
+test('a corrupt backup is deleted once there is a newer one', async () => {
+  const { run, listOwn, listDays } = await createSite('backup: usb', { type: 'pbs' });
+  await run(works);
+  for (const backup of listOwn()) backup.isCorrupt = true;
+  await run(works);
+  assert.deepEqual(listDays(), [3]);
+});
+
+test('a recent backup that is corrupt does not count', async () => {
+  const { program, listOwn } = await createSite('backup: usb', { type: 'pbs' });
+  await program.runs();
+  for (const backup of listOwn()) backup.isCorrupt = true;
+  await program.runs();
+  assert.deepEqual(
+    listOwn().map(({ isCorrupt = false }) => isCorrupt),
+    [false],
+  );
+});
+
+test('a corrupt backup that 0.7.0 has recorded as gone is deleted', async () => {
+  const { run, listOwn, listDays, readProblem } = await createSite('backup: usb', { type: 'pbs' });
+  await run(works);
+  const first = listOwn()[0] ?? assert.fail('no backup');
+  // That release did not see it in the storage's list.
+  Object.assign(first, { vmid: 999 });
+  await run(works);
+  Object.assign(first, { vmid: 121, isCorrupt: true });
+  await run(works);
+  assert.deepEqual([listDays(), await readProblem()], [[5], '']);
+});
+
+test('the backups that 0.7.0 could not delete on its own node go by themselves', async () => {
+  const { world, run, listDays, readProblem } = await createSite();
+  const execute = world.execute.bind(world);
+  world.execute = (...call) => {
+    const refusal = findSandboxRefusal(call[1]);
+    return refusal === undefined ? execute(...call) : Promise.resolve(refusal);
+  };
+  assert.match(await run(works, works, works), /further copies would pile up.*Read-only file system/);
+  world.execute = execute;
+  await run(works);
+  assert.deepEqual([listDays(), await readProblem()], [[7], '']);
 });

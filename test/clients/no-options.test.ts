@@ -116,6 +116,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   withAptStatusOutput: [],
   // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
+  createSandboxAwareShell: [],
+  worksInsideSandbox: [],
   storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
   downgradeArgv: [(word) => apt.downgradeArgv('everything', [word]), (word) => apt.downgradeArgv('everything', [], [word])],

@@ -6,6 +6,7 @@ import type { Argv } from '../../../src/ports/shell.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { scheduleSimUnit, startSimUnit } from '../../hosts/transient-units.ts';
 import type { SimUnit } from '../../hosts/process-types.ts';
+import { findWrappedCommand } from '../../runtime/sandbox.ts';
 
 export function simulateSystemdRun(process: SimProcess): number | Promise<number> {
   const args = process.argv.slice(1);
@@ -44,10 +45,13 @@ export function simulateSystemdRun(process: SimProcess): number | Promise<number
 
 /** With `--wait --pipe`, systemd-run passes on the output and the exit code. */
 async function runAndWait(process: SimProcess, argv: Argv): Promise<number> {
-  const { exitCode, stdout, stderr } = await process.world.execute(process.node, argv, process.stdin, () => undefined);
+  const wrapped = findWrappedCommand(argv);
+  const { exitCode, stdout, stderr } = await process.world.execute(process.node, wrapped ?? argv, process.stdin, () => undefined);
   process.write(stdout);
   process.stderr += stderr;
-  return exitCode;
+  if (wrapped === undefined) return exitCode;
+  process.err(`proxroll-exit-code ${exitCode}`);
+  return 0;
 }
 
 function getUnitJournal({ unitJournals }: SimProcess['node'], name: string): string[] {

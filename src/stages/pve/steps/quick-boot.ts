@@ -1,11 +1,9 @@
 /** Prepares and cancels quick boots (kexec), and tracks whether each node is eligible for them. */
-import { CommandFailedError, runCommandOrThrow, UnparsableOutputError, type HostShell } from '../../../clients/core/command.ts';
+import { CommandFailedError, runCommandOrThrow, UnparsableOutputError } from '../../../clients/core/command.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { wrapToRunOutsideSandbox } from '../../../clients/linux/sandbox.ts';
 import { buildNodeStepId, type RebootStep } from '../../../model/plan/step.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { ShellCommand } from '../../../ports/shell.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getHostFacts } from '../discovery/node-selectors.ts';
 import {
@@ -41,7 +39,7 @@ export async function loadKexecKernel(
   const shell = getHostShell(context, node);
   const next = trial?.kernel ?? kernel.value.expected;
   try {
-    await runKexec(
+    await runCommandOrThrow(
       shell,
       buildKexecLoadCommand(
         next,
@@ -74,12 +72,7 @@ export async function unloadKexecKernel(node: string, context: RunContext): Prom
   const { store } = context.runtime.ports;
   if ((await readKexecBootHistory(store, node, await runQuery(shell, bootIdQuery))) === 'earned')
     await markNodeEligibleForKexec(store, node);
-  if (await runQuery(shell, isKexecLoadedQuery)) await runKexec(shell, kexecUnloadCommand);
-}
-
-/** Runs a kexec command outside proxroll's systemd sandbox, which forbids the kexec system calls on the node that runs proxroll. */
-async function runKexec(shell: HostShell, command: ShellCommand): Promise<void> {
-  await runCommandOrThrow(shell, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
+  if (await runQuery(shell, isKexecLoadedQuery)) await runCommandOrThrow(shell, kexecUnloadCommand);
 }
 
 /** Makes a node eligible for quick boots once it is healthy after a reboot, unless that reboot was a quick boot that failed. */
