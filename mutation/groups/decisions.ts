@@ -29,6 +29,8 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'engine/safety/read-workloads': ['test/stages/os-patching/verification/autostart.test.ts'],
+    'engine/planning/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
+    'gates/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
     'engine/planning/ended-workloads': ['test/engine/safety/ended-workloads.test.ts'],
     'gates/machine-health/steadiness': ['test/stages/os-patching/verification/verdict.test.ts'],
     'model/secrets/public-form': ['test/secrets/public-form.test.ts'],

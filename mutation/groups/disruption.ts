@@ -33,8 +33,10 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/os-patching/steps/restart.ts',
     'src/stages/pve/steps/reboot-guard.ts',
     'src/stages/pve/steps/canary.ts',
+    'src/stages/pve/rollout/backup-jobs.ts',
   ],
   extraTests: {
+    'stages/pve/rollout/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
     'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],

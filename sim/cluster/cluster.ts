@@ -15,6 +15,7 @@ import type { SimPmxcfs } from './pmxcfs.ts';
 import type { SimCommandResult, RunningProcess } from '../hosts/process-types.ts';
 import type { GuestSpec } from '../world/spec.ts';
 import type { SimAlertmanager } from '../services/alertmanager.ts';
+import type { SimBackupJobs } from './backup-jobs.ts';
 
 export interface SimCluster extends MigrationWorld {
   readonly name: string;
@@ -23,6 +24,7 @@ export interface SimCluster extends MigrationWorld {
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
   readonly backups: SimBackups;
+  readonly backupJobs: SimBackupJobs;
   readonly ceph: SimCeph;
   readonly ha: SimHaManager;
   readonly boot: BootSimulator;

@@ -10,6 +10,7 @@ import type { HaRuleSpec } from '../world/spec.ts';
 
 export interface ConfigFileWorld extends HaStatusWorld {
   readonly guests: SimGuests;
+  readonly backupJobs: { formatConfig(): string };
   readonly crs: string | undefined;
 }
 
@@ -27,7 +28,7 @@ export function renderClusterFile(world: ConfigFileWorld, path: string): string 
 
 export const listClusterFiles = (world: ConfigFileWorld): readonly string[] => [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg', 'ha/manager_status'],
-  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'user.cfg'],
+  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'user.cfg', 'jobs.cfg'],
   ...world.nodes.map(({ name }) => `nodes/${name}/lrm_status`),
 ];
 
@@ -45,6 +46,7 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
     const pools = [...new Set(all.map(({ pool }) => pool).filter((pool) => pool !== undefined))].sort();
     return pools.map((name) => `pool:${name}::${listMembers(name).join(',')}::\n`).join('');
   },
+  'jobs.cfg': ({ backupJobs }) => backupJobs.formatConfig(),
   'replication.cfg': (world) =>
     world.guests.all
       .filter(({ replicas }) => replicas.size > 0)

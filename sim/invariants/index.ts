@@ -51,6 +51,7 @@ import { checkNoRejectedVersionInstalled } from './rejected-versions.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
+import { checkBackupJobsGoFirst } from './backup-jobs.ts';
 import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
 import { checkNoMoveToOlderVersion } from './versions.ts';
 import { checkCommandOnlyRespected } from './update-commands.ts';
@@ -103,6 +104,7 @@ export const invariants: readonly Invariant[] = [
   { number: 78, name: "no backup of the user's is lost, and none is restored", findViolation: checkBackupsKept },
   { number: 79, name: 'a guest with a backup storage has a snapshot or a recent backup', findViolation: checkBackedUpBeforeChange },
   { number: 80, name: 'a backup of the run leaves no lock', findViolation: checkNoBackupLockLeft },
+  { number: 81, name: 'no backup job fails or is skipped because of the run', findViolation: checkBackupJobsGoFirst },
   { number: 74, name: 'no guest is sent to a node whose versions refuse it', findViolation: checkNoMoveToOlderVersion },
   { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },

@@ -38,6 +38,7 @@ import { addHookProgramsToWorld, listUnsimulatedHooks } from './cluster-copy/hoo
 import { applyRunSchedule, findSchedule } from '../../src/config/schedules.ts';
 import { rejectWithheldVersions } from './cluster-copy/withheld-versions.ts';
 import { addEndedWorkloadsToWorld } from './cluster-copy/ended-workloads.ts';
+import { addBackupJobsToWorld } from './cluster-copy/backup-jobs.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
@@ -77,7 +78,14 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     real.record,
     config,
   );
-  const parts = [addEndedWorkloadsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld, addHookProgramsToWorld];
+  const parts = [
+    addBackupJobsToWorld,
+    addEndedWorkloadsToWorld,
+    addUnifiNetworksToWorld,
+    addCertificatesToWorld,
+    addExportersToWorld,
+    addHookProgramsToWorld,
+  ];
   const scenario: Scenario = {
     file: 'cluster copy',
     intent: 'The simulated copy must behave like the real cluster',

@@ -80,6 +80,7 @@ export type WorldEvent =
       readonly how: 'pruned' | 'deleted';
       readonly by: BackupOwner;
     } & BackupEvent)
+  | { readonly type: 'backup.skipped'; readonly node: string; readonly storage: string }
   | ({ readonly type: 'backup.lock'; readonly isHeld: boolean } & BackupEvent)
   /** A backup in suspend mode has stopped all of the guest's processes for a while. */
   | ({ readonly type: 'guest.frozen' } & BackupEvent)
@@ -335,6 +336,8 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       const outcome = event.error === undefined ? 'ends' : `fails (${event.error})`;
       return { subject: event.title, text: `backup to ${event.storage} ${outcome}`, isPrinted: true };
     }
+    case 'backup.skipped':
+      return { subject: event.node, text: `misses the start of its backup job to ${event.storage}`, isPrinted: true };
     case 'backup.lock':
       return { subject: event.title, text: event.isHeld ? 'is locked for its backup' : 'is unlocked', isPrinted: false };
     case 'backup.removed':

@@ -40,8 +40,7 @@ export interface WorldSpec {
   >;
   /** SDN networks that exist on only some nodes, by name. */
   readonly networks?: Readonly<Record<string, readonly string[]>>;
-  /** Scheduled backup jobs, each with its target storage and its start time relative to the start of the simulation. */
-  readonly backupJobs?: readonly { readonly storage: string; readonly afterMs: number }[];
+  readonly backupJobs?: readonly BackupJobSpec[];
   /** The versions that were rejected before the simulation began. */
   readonly rejections?: readonly RejectionSpec[] | 'damaged';
   /** The `crs` option of datacenter.cfg. */
@@ -717,3 +716,17 @@ export const defaultLatencies: SimLatencies = {
 export const KiB = 1024;
 export const MiB = 1024 * KiB;
 export const GiB = 1024 * MiB;
+
+export interface BackupJobSpec {
+  readonly storage: string;
+  /** The first start, relative to the start of the simulation. */
+  readonly afterMs: number;
+  /** The default is a day. */
+  readonly everyMs?: number;
+  /** The text that Proxmox VE shows. It has no effect on the times. */
+  readonly schedule?: string;
+  readonly node?: string;
+  /** By default, the job selects all guests but those in `exclude`. */
+  readonly vmids?: readonly number[];
+  readonly exclude?: readonly number[];
+}

@@ -38,6 +38,7 @@ import type { SimTimers } from '../runtime/timers.ts';
 import { SimAlertmanager } from '../services/alertmanager.ts';
 import { storeSimRejections } from '../cluster/rejections.ts';
 import { setRunningMachine, trackRunningMachines } from '../guests/version-refusals.ts';
+import { SimBackupJobs } from '../cluster/backup-jobs.ts';
 
 /** The programs that each operating system lacks. */
 const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
@@ -73,6 +74,7 @@ export class World {
   readonly tasks: SimTasks;
   readonly storages: SimStorages;
   readonly backups: SimBackups;
+  readonly backupJobs: SimBackupJobs;
   readonly links: SimLinks;
   readonly corosync: SimCorosync;
   readonly pmxcfs: SimPmxcfs;
@@ -112,6 +114,7 @@ export class World {
     this.tasks = new SimTasks(timers);
     this.storages = new SimStorages(spec);
     this.backups = new SimBackups(this);
+    this.backupJobs = new SimBackupJobs(this);
     this.links = new SimLinks(spec, timers);
     this.pmxcfs = new SimPmxcfs(this);
     if (spec.rejections !== undefined) storeSimRejections(this, spec.rejections);

@@ -21,6 +21,7 @@ import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
+import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -60,6 +61,7 @@ export function buildUpcomingRunNotification(
       ...before,
       ...listInterruptionFacts(approval?.admittedPlan ?? plan, earlier, formatNames),
       ...listProtectionFacts(plan, formatNames),
+      ...(plan.backupJobs === undefined ? [] : [[backupJobsLabel, formatNames(plan.backupJobs.map(formatBackupJob))] as const]),
       ...kernels,
       ...listApprovalFacts(plan, formatNames),
       ...after,

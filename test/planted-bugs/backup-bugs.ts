@@ -70,6 +70,10 @@ function withoutBackupLocks(real: Ports): Ports {
 
 const scenario = buildScenario();
 
+function withoutBackupJobs(real: Ports): Ports {
+  return withRewrittenOutput(real, ({ argv }, { stdout }) => (argv.includes('/cluster/backup') ? '[]' : stdout));
+}
+
 export const plantedBackupBugs: readonly PlantedBug[] = [
   {
     invariant: 78,
@@ -98,6 +102,18 @@ export const plantedBackupBugs: readonly PlantedBug[] = [
     bug: 'the lock of a killed vzdump is overlooked',
     scenario: buildScenario({ rest: 'do: [{ when: start, guest: 201, next-backup: is-killed }]' }),
     ports: withoutBackupLocks,
+  },
+  {
+    invariant: 81,
+    bug: 'a node reboots when its backup job is due',
+    scenario: 'world: lone-node\nconfig: { guests: { policy: shutdown } }\nbackup-jobs: [{ storage: local, after: 2m }]',
+    ports: withoutBackupJobs,
+  },
+  {
+    invariant: 81,
+    bug: 'a guest migrates when its backup job is due',
+    scenario: 'world: three-nodes\ndue: [pve2]\nbackup-jobs: [{ storage: local, after: 20s }]',
+    ports: withoutBackupJobs,
   },
   {
     invariant: 36,

@@ -145,6 +145,7 @@ const calendarFiles: readonly string[] = [
   'src/engine/schedules/failed-starts.ts',
   'src/engine/alertmanager/connection.ts',
   'src/engine/lifecycle/begin-run.ts',
+  'src/engine/safety/backup-job-gate.ts',
   'src/engine/schedules/unfinished-runs.ts',
   'src/stages/certificates/stage.ts',
   'src/stages/certificates/steps/issue.ts',

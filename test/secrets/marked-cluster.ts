@@ -218,7 +218,7 @@ export const workingCluster = {
   'host-names': [{ name: 'zqfiler.example', address: '192.0.2.8' }],
   'other-hosts': ['192.0.2.6', '192.0.2.8', '192.0.2.53'],
   'state-files': { 'zqstatefile.txt': 'zqstatecontent' },
-  'backup-jobs': [{ storage: 'zqserverstorage', after: '20h' }],
+  'backup-jobs': [{ storage: 'zqserverstorage', after: '20h', schedule: 'zqjobschedule' }],
   'migration-network': '203.0.113.0/24',
   quorum: { qdevice: { address: '192.0.2.250', votes: 2 } },
   ha: { rules: [{ services: ['vm:103'], nodes: ['pve2', 'pve3'], options: { comment: 'zqrule $URL' } }] },

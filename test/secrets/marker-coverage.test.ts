@@ -74,7 +74,7 @@ test('the marked cluster has a marker in every string, except in names of nodes 
   const unmarked = {
     nodeNames: `
       nodes.KEY ${qualify('guests.*', 'on backup.node other-backups.node replicas.KEY unavailable.KEY')} storages.*.nodes mappings.*(pci|usb|dir).nodes
-      networks.* routes.from ${qualify('ha', 'master rules.nodes rules.priorities.KEY')}
+      networks.* routes.from backup-jobs.node ${qualify('ha', 'master rules.nodes rules.priorities.KEY')}
       ${qualify('ceph', 'noout-hosts monitors managers mds outdated crush-names.KEY')}`,
     packageNames: `
       ${qualify(hosts, 'pending.name pending.source pending.needs pending.breaks held removals unused installed.KEY downloaded.KEY')}

@@ -1,6 +1,6 @@
 /** The owner's own backup job, which prunes by its storage's retention. */
 import type { World } from '../../sim/world/world.ts';
-import { repeatDaily } from './local-time.ts';
+import { getDayNumber, isFirstSunday, minuteMs, toInstantMs } from './local-time.ts';
 import type { Observations } from './observations.ts';
 
 export const keptBackups = 3;
@@ -14,11 +14,15 @@ export interface BackupJob {
 }
 
 export function startBackupJob(world: World, job: BackupJob, seen: Observations): void {
-  for (const [index, time] of job.times.entries())
-    repeatDaily(world.timers, time, (day) => {
-      if (job.isDueOn(day) && Math.abs(day) % job.times.length === index) backUpAllGuests(world, job);
-    });
+  world.backupJobs.add({
+    storage: job.storage,
+    schedule: 'at night',
+    exclude: job.excludedVmids ?? [],
+    findNextStartMs: (afterMs) => findNextStartMs(job, afterMs),
+  });
   world.log.listen(({ event, atMs, subject, text }) => {
+    if (event.type === 'backup.skipped' && wasRebootedByRun(world, event.node))
+      seen.failedBackups.push({ atMs, text: `${subject} ${text}` });
     if (event.type === 'backup.ended' && event.owner === 'user' && event.error !== undefined)
       seen.failedBackups.push({ atMs, text: `${subject}: ${text}` });
     if (event.type !== 'backup.removed' || event.owner !== 'user') return;
@@ -27,9 +31,18 @@ export function startBackupJob(world: World, job: BackupJob, seen: Observations)
   });
 }
 
-function backUpAllGuests(world: World, { storage, excludedVmids = [] }: BackupJob): void {
-  for (const node of world.nodes) {
-    const vmids = world.guests.on(node.name).flatMap(({ vmid, template }) => (template || excludedVmids.includes(vmid) ? [] : [`${vmid}`]));
-    void world.log.withoutRecordingCommands(() => world.execute(node, ['vzdump', ...vmids, '--storage', storage, '--compress', 'zstd']));
+/** On the night of the monthly run, the job starts at one of these times instead, so that it meets drains and reboots. */
+const monthlyTimes = ['04:04', '04:08', '04:12', '04:20', '04:30'];
+
+function findNextStartMs(job: BackupJob, afterMs: number): number {
+  for (let day = getDayNumber(afterMs); ; day++) {
+    const times = isFirstSunday(day) ? monthlyTimes : job.isDueOn(day) ? job.times : [];
+    const time = times[Math.abs(day) % times.length];
+    if (time !== undefined && toInstantMs(day, time) > afterMs) return toInstantMs(day, time);
   }
+}
+
+/** The calendars also switch nodes off. */
+function wasRebootedByRun({ log, timers }: World, node: string): boolean {
+  return log.commands.some(({ action, machine, atMs }) => action === 'reboot' && machine === node && timers.now() - atMs < 60 * minuteMs);
 }

@@ -46,6 +46,11 @@ test('allows the messages of a run that changes something, but not their repetit
   assert.deepEqual(misses, ['messages with no change and nothing new: day 2, Sat Mar 28 03:10: finished: waits']);
 });
 
+test('allows no failed or skipped backup of the owner', async () => {
+  const misses = await listMisses(({ failedBackups }) => void failedBackups.push({ atMs: toInstantMs(1, '03:01'), text: 'ct 110' }));
+  assert.deepEqual(misses, ['backups of the owner that failed or were skipped: day 1, Fri Mar 27 03:01: ct 110']);
+});
+
 test('does not let silence pass while a problem lasts', async () => {
   const misses = await listMisses(({ conditions, messages }) => {
     conditions.push(buildCondition('failure', 4, 20));

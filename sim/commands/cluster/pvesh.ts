@@ -108,18 +108,9 @@ const getHandlers: Readonly<Record<string, ((world: SimCluster, from: SimNode, t
   '/cluster/ha/resources': (world) => ({ value: listHaResourceRows(world) }),
   '/cluster/tasks': (world, from) => ({ value: listTasks(world, from) }),
   '/cluster/firewall/ipset': () => ({ value: [] }),
-  '/cluster/backup': (world) => ({ value: listBackupJobs(world) }),
+  '/cluster/backup': (world) => ({ value: world.backupJobs.listRows() }),
   '/storage': (world) => ({ value: shuffleRows(world, listStorages(world)) }),
 };
-
-/** Lists the backup jobs. Once a job has run, its next run is a day later. */
-function listBackupJobs({ spec, beganMs, timers }: SimCluster): readonly object[] {
-  return (spec.backupJobs ?? []).map(({ storage, afterMs }, at) => {
-    const days = Math.max(0, Math.ceil((timers.now() - beganMs - afterMs) / 86_400_000));
-    const nextRun = Math.floor((beganMs + afterMs) / 1000) + days * 86_400;
-    return { id: `backup-${at}`, type: 'vzdump', storage, enabled: 1, schedule: 'sun 05:00', all: 1, 'next-run': nextRun };
-  });
-}
 
 const notClusteredResponse: ApiResponse = { error: "Corosync config '/etc/pve/corosync.conf' does not exist", exitCode: 2 };
 

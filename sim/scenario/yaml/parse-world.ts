@@ -379,7 +379,21 @@ export const worldSchemaShape = {
   'other-hosts': z.array(z.string()).optional(),
   'state-files': z.record(z.string(), z.string()).optional(),
   crs: z.string().optional(),
-  'backup-jobs': z.array(z.strictObject({ storage: z.string(), after: timeSpanSchema }).transform(toSpecFields)).optional(),
+  'backup-jobs': z
+    .array(
+      z
+        .strictObject({
+          storage: z.string(),
+          after: timeSpanSchema,
+          every: timeSpanSchema.refine((ms) => ms >= 60_000, 'must be at least a minute').optional(),
+          schedule: z.string().optional(),
+          node: z.string().optional(),
+          vmids: z.array(z.number().int()).optional(),
+          exclude: z.array(z.number().int()).optional(),
+        })
+        .transform(toSpecFields),
+    )
+    .optional(),
   'migration-network': z.string().optional(),
   'link-mbit': z.number().int().min(1).optional(),
   'kernel-noise': z.boolean().optional(),

@@ -32,6 +32,7 @@ import { guestFields, machineField, machineTitle } from './machines.ts';
 import { packageSet, withheldUpdate } from './packages.ts';
 import type { RunSchedule } from '../../model/run/run-schedule.ts';
 import type { EndedWorkloads, WorkloadId } from '../../model/health/workload.ts';
+import type { BackupJob } from '../../model/guests/backup-job.ts';
 
 type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[number];
 
@@ -206,6 +207,15 @@ const plannedHook = object<Item<Plan['hooks']>>({
   subjects: [texts, 'The machines for which it runs.'],
 });
 
+const backupJob = object<BackupJob>({
+  id: [text, "The job's id in Proxmox VE."],
+  schedule: [text, 'Its schedule, such as `sun 01:00`.'],
+  nextRunAtMs: [number, 'Its next start after the plan was made.'],
+  storage: [optional(text), 'The storage that it writes to.'],
+  node: [optional(text), 'The only node on which it runs.'],
+  vmids: [list(number), 'The guests that it selects.'],
+});
+
 const endedWorkloads = object<EndedWorkloads>({
   machine: [text, 'The guest or other machine that restarts, or may restart.'],
   workloads: [
@@ -284,6 +294,7 @@ export const plan = named(
     manualNode: [optional(text), 'The node that `proxroll drain` empties.'],
     replaces: [optional(replacedRun), 'The unfinished run that a rollback ends first.'],
     endedByRestart: [optional(list(endedWorkloads)), 'The services and containers that will not come back after a restart.'],
+    backupJobs: [optional(list(backupJob)), 'The backup jobs for which a turn waits if they are running or due.'],
     kernelDecisions: [optional(kernelDecisions), 'What was decided about new kernels.'],
   }),
 );

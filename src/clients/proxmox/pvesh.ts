@@ -8,8 +8,17 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { TaskFacts } from '../../model/cluster/task.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { withLargeOutputLimit, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';
-import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../core/lenient-json.ts';
+import {
+  lenientBooleanSchema,
+  lenientNumberSchema,
+  lenientStringSchema,
+  jsonQuery,
+  optionalJsonField,
+  splitAndSortList,
+} from '../core/lenient-json.ts';
 import type { Query } from '../core/query.ts';
+import type { BackupJob } from '../../model/guests/backup-job.ts';
+import { toSingleLine } from '../../model/text/untrusted-text.ts';
 
 export function pveshGetCommand(path: string): ShellCommand {
   return withLargeOutputLimit(
@@ -78,24 +87,54 @@ export const clusterTasksQuery: Query<readonly ClusterTask[]> = jsonQuery(pveshG
     .sort((a, b) => a.startedAtS - b.startedAtS || (a.upid < b.upid ? -1 : 1)),
 );
 
-export interface BackupJob {
-  readonly storage: string;
-  readonly atMs: number;
+export type BackupJobSelection =
+  | { readonly kind: 'pool'; readonly pool: string }
+  | { readonly kind: 'only' | 'all-except'; readonly vmids: readonly number[] };
+
+type ConfiguredBackupJob = Omit<BackupJob, 'vmids'> & { readonly selection: BackupJobSelection };
+
+const backupJobSchema = z.object({
+  id: optionalJsonField(lenientStringSchema),
+  schedule: optionalJsonField(lenientStringSchema),
+  storage: optionalJsonField(lenientStringSchema),
+  node: optionalJsonField(lenientStringSchema),
+  pool: optionalJsonField(lenientStringSchema),
+  vmid: optionalJsonField(lenientStringSchema),
+  all: optionalJsonField(lenientBooleanSchema),
+  exclude: optionalJsonField(lenientStringSchema),
+  enabled: optionalJsonField(lenientBooleanSchema),
+  'next-run': optionalJsonField(lenientNumberSchema),
+});
+
+/** Lists the enabled jobs that have a next start. Proxmox VE reports none for the old jobs in vzdump.cron. */
+export const backupJobsQuery: Query<readonly ConfiguredBackupJob[]> = jsonQuery(
+  pveshGetCommand('/cluster/backup'),
+  z.array(backupJobSchema),
+  (jobs) =>
+    jobs.flatMap((job) => {
+      const { id = '', schedule = '', storage, node, enabled, 'next-run': nextRunS } = job;
+      if (enabled === false || nextRunS === undefined) return [];
+      return {
+        id,
+        schedule: toSingleLine(schedule, 128),
+        nextRunAtMs: nextRunS * 1000,
+        selection: parseSelection(job),
+        ...omitUndefined({ storage, node }),
+      };
+    }),
+);
+
+/** The precedence is that of `get_included_guests` in PVE::VZDump. `exclude` implies `all`. */
+function parseSelection({ pool, vmid, all, exclude }: z.infer<typeof backupJobSchema>): BackupJobSelection {
+  if (pool !== undefined) return { kind: 'pool', pool };
+  const kind = vmid === undefined && (all === true || exclude !== undefined) ? 'all-except' : 'only';
+  return {
+    kind,
+    vmids: splitAndSortList(vmid ?? exclude)
+      .map(Number)
+      .filter(Number.isInteger),
+  };
 }
-
-const backupJobsSchema = z.array(
-  z.object({
-    storage: optionalJsonField(lenientStringSchema),
-    enabled: optionalJsonField(lenientBooleanSchema),
-    'next-run': optionalJsonField(lenientNumberSchema),
-  }),
-);
-
-export const backupJobsQuery: Query<readonly BackupJob[]> = jsonQuery(pveshGetCommand('/cluster/backup'), backupJobsSchema, (jobs) =>
-  jobs.flatMap(({ storage, enabled, 'next-run': nextRunS }) =>
-    storage === undefined || enabled === false || nextRunS === undefined ? [] : [{ storage, atMs: nextRunS * 1000 }],
-  ),
-);
 
 /** Returns the running tasks without console sessions, which Proxmox VE also lists as tasks. */
 export function filterRunningTasks(tasks: readonly ClusterTask[]): readonly TaskFacts[] {

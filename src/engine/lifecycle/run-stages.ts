@@ -54,6 +54,7 @@ import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
 import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { deleteDownloads } from './delete-downloads.ts';
+import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -185,11 +186,12 @@ export async function buildFullPlan(
     skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
   const hooks = listPlannedHooks(full, cluster, runtime);
-  const ended = await findEndedWorkloads(full, cluster, runtime);
+  const [ended, jobs] = await Promise.all([findEndedWorkloads(full, cluster, runtime), findAffectedBackupJobs(full, cluster, runtime)]);
   return {
     ...full,
     ...omitUndefined({
       endedByRestart: ended.length === 0 ? undefined : ended,
+      backupJobs: jobs.length === 0 ? undefined : jobs,
       hooks: hooks.length === 0 ? undefined : hooks,
       schedule: runtime.config.runSchedule,
     }),

@@ -10,7 +10,7 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
 import { chooseEarlyGuestPatchMode, selectGuestsPatchedBeforeNodes, type EarlyGuestPatchMode } from './before-nodes.ts';
 import type { RunContext } from '../run-context.ts';
-import { CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
+import { betweenMachines, CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../lifecycle/control-requests.ts';
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { finishCancelledTurn } from './cancelled-turns.ts';
 import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
@@ -39,6 +39,9 @@ import { judgeTurn } from '../records/turn-result.ts';
 import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from './turn-updates.ts';
 import { RestartQueue } from './restart-queue.ts';
+import { getMachineTurnScope } from '../../gates/backup-jobs.ts';
+import { readBackupWaitLimitMs, waitForBackupJobs } from '../safety/backup-job-gate.ts';
+import { catchTransientError } from '../steps/transient-errors.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -80,6 +83,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const listCounted = (): readonly string[] => listCountedFailures(machinePlans, stage, records, context);
   for (;;) {
     const found = errors.length > 0 ? undefined : pickNextMachine(machinePlans, phase, [...running.keys()], max, listCounted(), context);
+    if (found !== undefined && (await yieldToBackupJobs(found, running, context))) continue;
     const next = found !== undefined && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
     const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
     if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, { failed: true }, context);
@@ -94,6 +98,31 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     for (const machinePlan of machinePlans)
       if (!isMachineFinishedOrSkipped(machinePlan.node, context))
         await skipMachine(machinePlan, why, { isSkippedForFault: true, isCutShort: true }, context);
+}
+
+/**
+ * Lets the owner's backup jobs go before a guest's turn. The turns in progress end first, so that a request during the wait finds none.
+ *
+ * @returns True if the next machine must be chosen again, because time has passed or another turn has ended.
+ */
+async function yieldToBackupJobs(
+  next: MachinePlan,
+  running: ReadonlyMap<MachinePlan, Promise<void>>,
+  context: RunContext,
+): Promise<boolean> {
+  if (hasTurnBegun(next.node, context)) return false;
+  const others = [...running.values()];
+  const estimateMs = estimateMachineTurn(next.steps).reduce((sum, { ms }) => sum + ms, 0);
+  const turn = { machine: next.node, scope: getMachineTurnScope(next, context.getClusterState()), estimateMs };
+  const limitMs = await readBackupWaitLimitMs(turn, context);
+  if (limitMs === 0) return running.size < others.length;
+  if (others.length > 0) await Promise.race(others);
+  else {
+    await waitForBackupJobs(turn, limitMs, betweenMachines(context));
+    // If the cluster cannot be read now, the turn's first step waits for it and reports that.
+    await catchTransientError(async () => void (await context.refreshClusterState()));
+  }
+  return true;
 }
 
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */

@@ -26,7 +26,6 @@ import type { RunState } from '../journal/run-state.ts';
  */
 export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
-  const state = context.state();
   const { neededMs, needed } = summarizeEstimates(parts);
   assertWindowOpen(`${machine} was not started`, context);
   const window = getConfiguredWindowStatus(config, ports.clock.now());
@@ -36,8 +35,7 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       evidence: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
       advice: formatShortWindowAdvice(neededMs, config, ports.clock.now()),
     });
-  // Pauses do not count towards the time limit, because the next window may be a week away.
-  const lateMs = measureUnpausedMs(readTimeline(context), state.beganAtMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
+  const lateMs = neededMs - getRunTimeLeftMs(context);
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
       headline: `${machine} was not started: the run would exceed its time limit`,
@@ -45,6 +43,20 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
       advice:
         'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
     });
+}
+
+/** Pauses do not count towards the time limit, because the next window may be a week away. */
+function getRunTimeLeftMs(context: RunContext): number {
+  const { beganAtMs, pauses } = context.state();
+  return context.runtime.config.deadlines.run * 60_000 - measureUnpausedMs(readTimeline(context), beganAtMs, pauses);
+}
+
+/** Returns the time until the maintenance window closes or the run reaches its time limit. */
+export function getTimeLeftMs(context: RunContext): number {
+  const { config, ports } = context.runtime;
+  const window = getConfiguredWindowStatus(config, ports.clock.now());
+  if (window.kind === 'closed') return 0;
+  return Math.min(getRunTimeLeftMs(context), window.kind === 'open' ? window.leftMinutes * 60_000 : Number.POSITIVE_INFINITY);
 }
 
 function summarizeEstimates(parts: readonly PatchDurationEstimate[]): { readonly neededMs: number; readonly needed: string } {

@@ -9,6 +9,7 @@ import type { RunSchedule } from '../run/run-schedule.ts';
 import type { KernelDecisions } from '../cluster/kernel-waits.ts';
 import type { RunTargets } from './targets.ts';
 import type { EndedWorkloads } from '../health/workload.ts';
+import type { BackupJob } from '../guests/backup-job.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -24,6 +25,8 @@ export interface Plan {
   readonly hooks?: readonly PlannedHook[];
   /** The services and containers that the planned restarts would end. The list is missing if there are none. */
   readonly endedByRestart?: readonly EndedWorkloads[];
+  /** The owner's backup jobs for which a turn would wait. The list is missing if there are none. */
+  readonly backupJobs?: readonly BackupJob[];
   /** The node that `proxroll drain` empties for manual maintenance. It is missing in the plans of all other runs. */
   readonly manualNode?: string;
   /** The unfinished run that a rollback ends first. The node plans describe the cluster after that. */

@@ -38,6 +38,7 @@ import { describePlannedHook } from '../../model/run/hook.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { describeRunSchedule } from '../../model/run/run-schedule.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
+import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -80,6 +81,9 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
           colourize('bold', endedWorkloadsLabel),
           ...plan.endedByRestart.flatMap((ended) => wrapWithIndent('  ', formatEndedWorkloads(ended), width)),
         ]),
+    ...(plan.backupJobs === undefined
+      ? []
+      : [colourize('bold', backupJobsLabel), ...plan.backupJobs.flatMap((job) => wrapWithIndent('  ', formatBackupJob(job), width))]),
     ...(plan.hooks === undefined
       ? []
       : [

@@ -50,8 +50,8 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
         ({ node, id, startedAtS }) =>
           `backup of ${id === '' ? 'guests' : `guest ${id}`} on ${node}, running for ${formatDuration(Math.max(0, nowMs - startedAtS * 1000))}`,
       ),
-    next: valueOrDefault(jobs, [])
-      .filter(({ storage }) => served.includes(storage))
-      .map(({ storage, atMs }) => ({ what: `backup of guests to ${storage}`, atMs })),
+    next: valueOrDefault(jobs, []).flatMap(({ storage = '', nextRunAtMs: atMs }) =>
+      served.includes(storage) ? [{ what: `backup of guests to ${storage}`, atMs }] : [],
+    ),
   };
 }

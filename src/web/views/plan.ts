@@ -28,6 +28,7 @@ import { renderPlannedPackages } from './plan-packages.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
 import { describePlannedHook } from '../../model/run/hook.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
+import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
 
 const maxListedGuests = 3;
 
@@ -71,13 +72,18 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
     ${timer.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and refuses any further restart, shutdown or machine.</p>`}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, timer.approved !== undefined)}
-    ${renderBlockers(blockers)}${renderWarnings(findings)}${renderEndedWorkloads(plan)}</div>
+    ${renderBlockers(blockers)}${renderWarnings(findings)}${renderEndedWorkloads(plan)}${renderBackupJobs(plan)}</div>
     ${isEmptyPlan(plan) ? emptyHtml : renderTiles('phrases', [{ label: 'Guest downtime', ...downtimeTile }])}
     <div>${renderButtons(viewer, createStartButton(planned, data), createApprovalButton(planned, data), checkButton && { ...checkButton, isPrimary: isOutdated })}
     ${rootFacts === undefined ? markup`<p class="soft" data-pending>Loading the schedule&hellip;</p>` : emptyHtml}</div>
     ${renderTurns(plan, earlierRuns)}
     ${renderPlannedPackages(plan)}
     ${schedule === undefined ? renderRehearsalForm(data, plan, viewer) : emptyHtml}`;
+}
+
+function renderBackupJobs({ backupJobs }: Plan): SafeHtml {
+  if (backupJobs === undefined) return emptyHtml;
+  return markup`<p class="soft">${capitalizeSentence(backupJobsLabel)}: ${backupJobs.map(formatBackupJob).join(', ')}</p>`;
 }
 
 function renderEndedWorkloads({ endedByRestart }: Plan): SafeHtml {

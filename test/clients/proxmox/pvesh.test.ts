@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { clusterTasksQuery, qdeviceQuery, filterRunningTasks } from '../../../src/clients/proxmox/pvesh.ts';
+import { backupJobsQuery, clusterTasksQuery, qdeviceQuery, filterRunningTasks } from '../../../src/clients/proxmox/pvesh.ts';
 import { toCommandResult, readRecording } from '../../support/recorded.ts';
 import { parsed } from '../command-results.ts';
+import * as fc from 'fast-check';
+import { assertProperty } from '../../support/property.ts';
 
 test('returns an empty object when there is no quorum device', () => {
   assert.deepEqual(parsed(qdeviceQuery, '{}'), { kind: 'none' });
@@ -59,5 +61,28 @@ test('reads when a live migration ended, and the start that it caused on its tar
       ['qmigrate', 'pve1', 1795254905, 1795254912],
       ['qmstart', 'pve2', 1795254906, 1795254907],
     ],
+  );
+});
+
+function parseSelections(...jobs: readonly object[]): readonly unknown[] {
+  return parsed(backupJobsQuery, JSON.stringify(jobs.map((job) => ({ 'next-run': 60, ...job })))).map(({ selection }) => selection);
+}
+
+test('reads which guests the enabled backup jobs select', () => {
+  assert.deepEqual(
+    parseSelections({ all: 1, exclude: '101,102' }, { vmid: 103 }, { pool: 'web' }, { all: 1, enabled: 0 }, { 'next-run': null }),
+    [
+      { kind: 'all-except', vmids: [101, 102] },
+      { kind: 'only', vmids: [103] },
+      { kind: 'pool', pool: 'web' },
+    ],
+  );
+});
+
+test('reads any list of VMIDs in a backup job', () => {
+  assertProperty(
+    fc.property(fc.array(fc.integer({ min: 100, max: 999 })), fc.constantFrom(',', ';', ' '), (vmids, separator) => {
+      assert.deepEqual(parseSelections({ vmid: vmids.join(separator) }), [{ kind: 'only', vmids: [...vmids].sort((a, b) => a - b) }]);
+    }),
   );
 });

@@ -13,7 +13,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:vm/105', after: 5m, for: 10m }]
 storages: { backups: { type: pbs, server: 10.98.0.101 } }
-backup-jobs: [{ storage: backups, after: 5m }]
+backup-jobs: [{ storage: backups, after: 5m, vmids: [105] }]
 config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }
 expect:
   run: finished

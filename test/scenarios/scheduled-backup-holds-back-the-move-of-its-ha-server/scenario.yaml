@@ -14,7 +14,7 @@ guests:
       stores: { tank: '' }
       work: [{ task: backup, of: 'tank:vm/105', after: 30s, for: 5m }]
 storages: { backups: { type: pbs, server: 10.98.0.110 } }
-backup-jobs: [{ storage: backups, after: 30s }]
+backup-jobs: [{ storage: backups, after: 30s, vmids: [105] }]
 config: { machines: { backup: { kind: pbs, vmid: 110, name: pbs } } }
 expect:
   run: finished

@@ -45,6 +45,7 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly migrationNetwork?: string;
   /** This is the `max_workers` setting from datacenter.cfg. */
   readonly maxWorkers?: number;
+  readonly hasBackupJobs?: true;
 }
 
 // `.vmlist` always exists, and is read together with the optional config files. If it is missing from the output too, then `/etc/pve`
@@ -52,7 +53,7 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
 const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
-  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg'],
+  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg', 'jobs.cfg'],
 ];
 
 /**
@@ -90,6 +91,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
       snippetFolders: findSnippetFolders(sections('storage.cfg')),
       ...omitUndefined({ storages, crs, migrationNetwork }),
       ...(maxWorkers >= 1 ? { maxWorkers } : {}),
+      ...(sections('jobs.cfg').some(({ type }) => type === 'vzdump') ? { hasBackupJobs: true } : {}),
     };
   },
 );

@@ -65,7 +65,9 @@ export async function readImminentJobs(
   const jobs = [
     // Older releases cannot list every kind of job, so failed queries are ignored.
     ...Object.values(own).flatMap((result) => valueOrDefault(result, [])),
-    ...backups.value.flatMap(({ storage, atMs }) => (served.includes(storage) ? [{ what: `backup of guests to ${storage}`, atMs }] : [])),
+    ...backups.value.flatMap(({ storage = '', nextRunAtMs: atMs }) =>
+      served.includes(storage) ? [{ what: `backup of guests to ${storage}`, atMs }] : [],
+    ),
   ];
   return jobs
     .filter(({ atMs }) => atMs > nowMs && atMs - nowMs < haRestartMs)

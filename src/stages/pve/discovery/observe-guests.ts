@@ -105,8 +105,12 @@ function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaF
 export function getClusterSettings(
   clusterConfig: QueryResult<ClusterConfig>,
   config: Pick<Config, 'storage_servers'>,
-): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'unknownStorageTypes' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
+): Pick<
+  ClusterState,
+  'mappings' | 'networkNodes' | 'storageServers' | 'unknownStorageTypes' | 'crs' | 'maxWorkers' | 'migrationNetwork' | 'mayHaveBackupJobs'
+> {
   return {
+    ...(!clusterConfig.known || clusterConfig.value.hasBackupJobs === true ? { mayHaveBackupJobs: true } : {}),
     mappings: mapQueryResult(clusterConfig, ({ mappings }) => mappings),
     ...(clusterConfig.known ? { networkNodes: clusterConfig.value.networkNodes, ...addNamedServers(clusterConfig.value, config) } : {}),
     ...(clusterConfig.known && clusterConfig.value.crs !== undefined ? { crs: clusterConfig.value.crs } : {}),

@@ -58,6 +58,7 @@ import { getInstalledPackages, withAddedPackages } from '../../../engine/journal
 import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/planning/approved-versions.ts';
+import { yieldRebootToBackupJobs, yieldTurnToBackupJobs } from './backup-jobs.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -103,9 +104,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   // The process may have died between the journal entry and the kernel's record.
   if (earlier !== undefined && goesDown)
     await recordNewKernel(node, 'rebooting', getUpgradePackages(before, context), before.before, context.getClusterState(), context);
-  // Some problems, such as a running backup, must be gone before the reboot is even prepared. The reboot step checks for all other
-  // problems.
-  if (goesDown && mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
+  if (goesDown) await waitUntilRebootMayBePrepared(node, context);
   await executeFinalWave(node, after, context);
   await assertKernelRolledBack(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
@@ -142,6 +141,12 @@ function describeNewerUpdates(node: string, context: RunContext): readonly strin
   if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
   const runAgain = `proxroll run${formatScheduleOption(context.state().schedule?.name)}`;
   return [`updates have appeared since its upgrade (${formatShortList(names)}); next: ${runAgain}`];
+}
+
+/** Some problems, such as a backup, must be gone before the reboot is even prepared. The reboot step checks for all other problems. */
+async function waitUntilRebootMayBePrepared(node: string, context: RunContext): Promise<void> {
+  if (mustWaitBeforePreparingReboot(node, context)) await waitBeforePreparingReboot(node, context);
+  if (await yieldRebootToBackupJobs(node, context)) await waitUntilRebootMayBePrepared(node, context);
 }
 
 /** If slow work outlasts the time that the maintenance window can spare, the run continues in the next window instead of needing a person. */
@@ -230,6 +235,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   await assertEnoughTimeToPatchNode(node, context);
   await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForChecksAndAlerts(node, context);
+  if (await yieldTurnToBackupJobs(node, context)) return planUpgradeWave(node, context);
   // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
   await assertEnoughTimeToPatchNode(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);

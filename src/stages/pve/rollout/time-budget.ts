@@ -37,12 +37,12 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
   const window = getConfiguredWindowStatus(config, ports.clock.now());
   if (window.kind === 'always') return maxWaitMs;
   if (window.kind === 'closed') return 0;
-  const turnMs = estimateNodePatchPhaseDurations(
-    context.state(),
-    node,
-    await readEarlierRuns(context.runtime.ports.store, context.state().run),
-  ).reduce((sum, { ms }) => sum + ms, 0);
-  return Math.max(0, Math.min(maxWaitMs, window.leftMinutes * 60_000 - turnMs));
+  return Math.max(0, Math.min(maxWaitMs, window.leftMinutes * 60_000 - (await readNodeTurnEstimateMs(node, context))));
+}
+
+export async function readNodeTurnEstimateMs(node: string, context: RunContext): Promise<number> {
+  const earlier = await readEarlierRuns(context.runtime.ports.store, context.state().run);
+  return estimateNodePatchPhaseDurations(context.state(), node, earlier).reduce((sum, { ms }) => sum + ms, 0);
 }
 
 /**

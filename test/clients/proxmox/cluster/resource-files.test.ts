@@ -28,8 +28,11 @@ const grepped = (path: string, text: string) =>
 
 for (const version of ['pve-8-files', 'pve-9-files'])
   test(`derives the same resources from the files of ${version} as Proxmox VE did`, async () => {
-    // The pools were recorded with -s, which changes nothing when the file can be read.
-    const recordings = readRecordings(version).map((one) => ({ ...one, command: one.command.replace('grep -s ^pool:', 'grep ^pool:') }));
+    // The pools were recorded with -s, which changes nothing when the file can be read, and the configuration without jobs.cfg.
+    const recordings = readRecordings(version).map((one) => ({
+      ...one,
+      command: one.command.replace('grep -s ^pool:', 'grep ^pool:').replace(/vnets\.cfg \S+storage\.cfg$/, '$& /etc/pve/jobs.cfg'),
+    }));
     const own = { shell: createReplayShell(recordings), host: { name: 'pve1', own: true } };
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
     // In the release 9 recording, guest 106 has no status row, so only its config shows that it is a template.

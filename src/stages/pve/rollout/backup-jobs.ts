@@ -1,0 +1,57 @@
+/** Lets the owner's backup jobs go before a node's turn, and again before its reboot, which may come much later or unplanned. */
+import { includesWindowWait } from '../../../engine/journal/run-state.ts';
+import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { areGuestsDownForNode } from '../../../engine/safety/alert-gate.ts';
+import { findBackupObstacle, readBackupWaitLimitMs, waitForBackupJobs, type PendingTurn } from '../../../engine/safety/backup-job-gate.ts';
+import { getNodeTurnScope, getRebootScope } from '../../../gates/backup-jobs.ts';
+import { formatBackupJob } from '../../../model/guests/backup-job.ts';
+import { waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { readNodeTurnEstimateMs } from './time-budget.ts';
+
+/** The usual time from the shutdown of a node's guests until its scheduler runs again. */
+const rebootMs = 5 * 60_000;
+
+/** Returns true if it has waited. */
+export async function yieldTurnToBackupJobs(node: string, context: RunContext): Promise<boolean> {
+  const cluster = context.getClusterState();
+  const nodePlan = context.state().plan?.nodePlans.find((turn) => turn.node === node);
+  if (cluster.mayHaveBackupJobs !== true || nodePlan === undefined) return false;
+  const estimateMs = Math.max(2 * rebootMs, await readNodeTurnEstimateMs(node, context));
+  return waitIfAllowed({ machine: node, scope: getNodeTurnScope(nodePlan, cluster), estimateMs }, betweenMachines(context));
+}
+
+/** Returns true if it has waited. If it cannot wait, it warns, because Proxmox VE says nothing about a start that it has missed. */
+export async function yieldRebootToBackupJobs(node: string, context: RunContext): Promise<boolean> {
+  const turn = { machine: node, scope: getRebootScope(node, context.getClusterState()), estimateMs: rebootMs };
+  const obstacle = await findBackupObstacle(turn, context);
+  if (obstacle === undefined) return false;
+  if (await waitIfAllowed(turn, context)) {
+    await waitForNodeFacts(node, context);
+    return true;
+  }
+  // The checks of the reboot itself refuse to abort a running backup.
+  if (obstacle.kind === 'running') return false;
+  const job =
+    obstacle.kind === 'due'
+      ? `the backup job ${formatBackupJob(obstacle.job)}`
+      : `a backup job, as the jobs cannot be read (${obstacle.why})`;
+  const advice = 'check under Datacenter > Backup that it has run, and turn on its option "Repeat missed"';
+  await context.record({ type: 'warned', subject: node, headline: `its reboot may skip ${job}`, advice });
+  return false;
+}
+
+/** A rollback is urgent, and guests that are already shut down must not stay down for a whole job. */
+async function waitIfAllowed(turn: PendingTurn, context: RunContext): Promise<boolean> {
+  if (context.runtime.config.rollback !== undefined || areGuestsDownForNode(turn.machine, context) || hasLostWindow(context)) return false;
+  const limitMs = await readBackupWaitLimitMs(turn, context);
+  if (limitMs > 0) await waitForBackupJobs(turn, limitMs, context);
+  return limitMs > 0;
+}
+
+/** Returns true if no node has been finished since the previous window began. A job that fills one window would fill every other too. */
+function hasLostWindow(context: RunContext): boolean {
+  const { paused, pauses, nodesDone } = context.state();
+  const sinceMs = pauses.at(-2)?.startedAtMs ?? 0;
+  return includesWindowWait(paused) && !nodesDone.some(({ stage, atMs }) => stage === undefined && atMs > sinceMs);
+}
