@@ -13,6 +13,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/migration/perform.ts',
     'src/stages/pve/steps/ha-maintenance.ts',
     'src/stages/pve/migration/ha-servers.ts',
+    'src/stages/pve/migration/ha-replicas.ts',
     'src/model/guests/version-obstacles.ts',
     'src/model/guests/ha-version-targets.ts',
     'src/stages/pve/steps/return-permission.ts',
@@ -40,6 +41,11 @@ export const disruptionGroup: AreaGroup = {
     'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
+    'stages/pve/migration/ha-replicas': [
+      'ha-guest-has-its-replica-on-one-of-two-nodes',
+      'ha-guest-cannot-reach-its-only-replica',
+      'ha-container-is-replicated-as-it-is-to-leave',
+    ],
     'stages/pve/migration/ha-servers': ['test/cli/worsened-ha-target.test.ts'],
     'stages/pve/steps/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/pve/steps/return-permission': [

@@ -17,9 +17,11 @@ export const rollbackGroup: AreaGroup = {
     'src/model/packages/rejected-installs.ts',
     'src/stages/os-patching/rollback/rollback-facts.ts',
     'src/stages/os-patching/rollback/ha-steps.ts',
+    'src/stages/os-patching/rollback/rollback-readiness.ts',
     'src/stages/os-patching/copies/copy-tracker.ts',
   ],
   extraTests: {
+    'stages/os-patching/rollback/rollback-readiness': ['test/cli/zfs-guests.test.ts'],
     'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
   },
 };

@@ -10,7 +10,9 @@ export function getLastReplicationMs(world: SimHosts, guest: SimGuest, target: s
   const replica = guest.replicas.get(target);
   if (replica === undefined || replica.error !== undefined || replica.disabled === true) return replica?.syncedAtMs;
   const nodes = [world.node(guest.node), world.node(target)];
-  const lastMs = replica.syncedAtMs ?? world.beganMs;
+  const { retryAtMs = 0 } = replica;
+  if (world.timers.now() < retryAtMs) return replica.syncedAtMs;
+  const lastMs = Math.max(retryAtMs, replica.syncedAtMs ?? world.beganMs);
   const dueMs = lastMs + Math.floor((world.timers.now() - lastMs) / syncIntervalMs) * syncIntervalMs;
   const sinceMs = Math.max(world.beganMs, replica.syncedAtMs ?? 0, ...nodes.map((node) => node.bootedAtMs));
   return dueMs > sinceMs && nodes.every((node) => node.alive) ? dueMs : replica.syncedAtMs;
@@ -25,4 +27,17 @@ export function saveReplicationTimes(world: SimHosts & { readonly guests: { read
         return [target, syncedAtMs === undefined ? replica : { ...replica, syncedAtMs }];
       }),
     );
+}
+
+const retryDelayMs = 5 * 60_000;
+
+/** Fails the jobs that fell due while their target was down. Call it when the target comes up. */
+export function failMissedReplications(world: Parameters<typeof saveReplicationTimes>[0], target: string): void {
+  const nowMs = world.timers.now();
+  for (const guest of world.guests.all) {
+    const replica = guest.replicas.get(target);
+    if (replica?.syncedAtMs === undefined || replica.error !== undefined || replica.disabled === true) continue;
+    if (nowMs - replica.syncedAtMs >= syncIntervalMs)
+      guest.replicas = new Map([...guest.replicas, [target, { ...replica, retryAtMs: nowMs + retryDelayMs }]]);
+  }
 }

@@ -83,6 +83,7 @@ import { simulateNameLookup } from './system/name-lookup.ts';
 import { simulatePvesm } from './storage/pvesm.ts';
 import { simulateNamei } from './system/hook.ts';
 import { simulateRcStatus } from './system/unit-facts.ts';
+import { simulateZfs } from './storage/zfs.ts';
 
 export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
   apk: simulateApk,
@@ -175,6 +176,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   qmrestore: simulateRestore,
   vzdump: simulateVzdump,
   needrestart: simulateNeedrestart,
+  zfs: simulateZfs,
   zpool: simulateZpool,
   zypper: simulateZypper,
 };

@@ -30,6 +30,8 @@ export interface SimReplica {
   readonly disabled?: boolean;
   /** The number of requested syncs that have failed since the last one that succeeded. */
   readonly failedAttempts?: number;
+  /** When the scheduler retries a job that has failed because its target was down. */
+  readonly retryAtMs?: number;
 }
 
 export const snapshotLocks = ['snapshot', 'snapshot-delete', 'rollback'] as const;
@@ -85,6 +87,10 @@ export class SimGuest {
   /** The replicas of the guest's volumes, by node. Replication reverses direction when the guest moves to one of these nodes. */
   replicas: ReadonlyMap<string, SimReplica>;
   snapshots: readonly string[];
+  /** The snapshots that only ZFS knows, each with those of Proxmox VE that are older. */
+  externalSnapshots: readonly { readonly name: string; readonly newerThan: readonly string[] }[];
+  /** When a rollback last removed the snapshots of replication. No snapshot can be deleted until each job has run again. */
+  replicationBaseLostAtMs: number | undefined;
   /** Snapshots whose creation or deletion was interrupted. They cannot be rolled back to. */
   readonly incomplete = new Map<string, 'prepare' | 'delete'>();
   /** How many of the next snapshot operations fail halfway, by the lock that they take and then leave. */
@@ -176,6 +182,7 @@ export class SimGuest {
       ]),
     );
     this.snapshots = spec.snapshots ?? [];
+    this.externalSnapshots = (spec.zfsSnapshots ?? []).map((name) => ({ name, newerThan: [] }));
     this.withoutSnapshots = spec.withoutSnapshots === true;
     this.unavailable = spec.unavailable ?? {};
     this.#damaged = spec.damaged === true;

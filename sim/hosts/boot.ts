@@ -4,7 +4,7 @@ import { removeNextBootPin, selectBootKernel } from './boot-loader.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { findBootBlocker, isHostnameUnresolvable, findMountWithoutDisk, applyPendingNetworkConfig } from './boot-blockers.ts';
 import type { SimNode } from './node.ts';
-import { saveReplicationTimes } from '../cluster/replication.ts';
+import { saveReplicationTimes, failMissedReplications } from '../cluster/replication.ts';
 import type { SimCorosync } from '../cluster/corosync.ts';
 import type { SimHaManager } from '../cluster/ha/manager.ts';
 import type { MigrationWorld } from '../guests/migration.ts';
@@ -97,6 +97,7 @@ export class BootSimulator {
       world.log.record({ type: 'node.hung', node: node.name, why, ...(node.badKernels.has(kernel) ? { kernel } : {}) });
       return;
     }
+    failMissedReplications(world, node.name);
     node.nextBoot = {};
     node.power = 'up';
     node.bootId = bootId;

@@ -10,6 +10,8 @@ export function checkSnapshotLeftoversReported({ world, journal }: RunHistory): 
   const names = events.flatMap((event) => (event.type === 'run.began' ? [`proxroll-${event.run}`] : []));
   const reports = events.flatMap((event) => {
     if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
+    if (event.type === 'step.done' && event.step.endsWith('/drop-snapshot') && event.detail?.endsWith('is left for the next run') === true)
+      return [{ node: event.step.split('/')[1] ?? '', left: [event.detail] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });

@@ -21,7 +21,10 @@ export function mayGuestBeTiedToNode(vmid: number, atMs: number, history: RunHis
   const others = world.nodes.filter((node) => node !== home);
   const isUnsuitable = (node: SimNode): boolean =>
     !readNodeSettings(node.name, history, atMs).receivesGuests || lacksEquipment(guest, home, node, world);
-  return others.every(isUnsuitable) || (isHa && others.some(isUnsuitable));
+  // Without a rule that could bring it back, an HA guest can be sent to its replica before maintenance.
+  const hasRule = (world.spec.ha?.rules ?? []).some(({ services }) => services.some((sid) => sid.endsWith(`:${vmid}`)));
+  const withReplica = hasRule ? [] : others.filter(({ name }) => name in (guest.spec.replicas ?? {}));
+  return others.every(isUnsuitable) || (isHa && (withReplica.length > 0 ? withReplica : others).some(isUnsuitable));
 }
 
 /** Returns the node on which the guest was started after it last lost power. The HA manager may have given it a new home. */

@@ -56,7 +56,7 @@ function captureNodeSpec(node: SimNode, { storages }: World): NodeSpec {
 function captureGuestSpec(guest: SimGuest, spec: GuestSpec | undefined, nowMs: number): GuestSpec {
   const { lock: _lock, replicas: _replicas, ...rest } = spec ?? { on: guest.node };
   const replicas = Object.fromEntries(
-    [...guest.replicas].map(([node, { syncedAtMs, failedAttempts: _failedAttempts, ...replica }]) => [
+    [...guest.replicas].map(([node, { syncedAtMs, failedAttempts: _failedAttempts, retryAtMs: _retryAtMs, ...replica }]) => [
       node,
       { ...replica, ...(syncedAtMs === undefined ? {} : { ageMs: Math.max(0, nowMs - syncedAtMs) }) },
     ]),

@@ -503,6 +503,10 @@ export interface GuestSpec {
   readonly snapshots?: readonly string[];
   /** The guest's storage does not support snapshots. */
   readonly withoutSnapshots?: boolean;
+  /** The snapshots that another tool has taken of its ZFS volumes. */
+  readonly zfsSnapshots?: readonly string[];
+  /** Makes its largest zvol thick, with this much data. */
+  readonly thickDataBytes?: number;
 }
 
 export interface StoredBackupSpec {

@@ -241,11 +241,17 @@ export interface FailureConclusion {
   readonly notes: readonly string[];
   readonly unrelatedDamage?: readonly string[];
   readonly isUpdateBlamed?: boolean;
+  readonly lackedSnapshotSpace?: true;
+}
+
+export interface PlannedSkip extends SkippedMachine {
+  /** Set if the reason also asks for a restart: what remains of it if patching the nodes restarts the guest. */
+  readonly whyIfRestarted?: string;
 }
 
 export interface StagePlan {
   readonly machines: readonly PlannedMachine[];
-  readonly skippedMachines: readonly SkippedMachine[];
+  readonly skippedMachines: readonly PlannedSkip[];
 }
 
 export interface PlannedMachine extends MachinePlan {

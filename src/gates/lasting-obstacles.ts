@@ -11,7 +11,7 @@ import type { NodeFacts } from '../model/cluster/node.ts';
 import { indexStoragesByNode, isEfiDisk, isFullyReplicated, listLocalDisks, listUnreplicatedDisks } from '../model/guests/disks.ts';
 import { isHaManagedGuest } from '../model/guests/evacuation-method.ts';
 import { getRequiredMemoryBytes, type GuestConfig, type GuestFacts } from '../model/guests/guest.ts';
-import { getHaNodePriorities, listHaTargetNodes } from '../model/guests/ha-rules.ts';
+import { getHaNodePriorities, listHaDrainTargets } from '../model/guests/ha-rules.ts';
 import { findPathsNotInstalledOnNode } from '../model/guests/host-paths.ts';
 import { findHardwareObstacles, findReasonsGuestCannotMove } from '../model/guests/migration-obstacles.ts';
 import { knownValue, valueOrDefault } from '../model/query-result.ts';
@@ -79,7 +79,10 @@ function predictHaTargets(guest: GuestFacts, cluster: ClusterState): HaTargets |
   const { [guest.node]: _own, ...priorities } = getHaNodePriorities(guest, healthy);
   const highest = Math.max(...Object.values(priorities));
   // A lower priority comes into play only because of where other guests run at the moment.
-  return { allowed: Object.keys(priorities), candidates: listHaTargetNodes(guest, healthy).filter((name) => priorities[name] === highest) };
+  return {
+    allowed: Object.keys(priorities),
+    candidates: listHaDrainTargets(guest, healthy).filter((name) => priorities[name] === highest),
+  };
 }
 
 /** Only a missing replication job counts. A job that is failing, disabled or yet to run is a fault to repair. */

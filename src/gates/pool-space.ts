@@ -7,12 +7,15 @@ import { findThinPoolProblem, type ThinPoolUsage } from '../model/cluster/thin-p
 import type { GuestVolume } from '../model/guests/guest.ts';
 import type { QueryResult } from '../model/query-result.ts';
 import { formatBytes } from '../model/text/format.ts';
+import { isVolumeInSnapshots } from '../model/guests/disks.ts';
 
 export interface PoolFacts {
   readonly node: string;
   readonly storage: string;
   /** The space that a snapshot takes at once. It is set only for a preallocated storage, where nothing else needs room. */
   readonly snapshotBytes?: number;
+  /** The space that a snapshot of thick zvols takes at once. Other volumes of the pool still need the reserve beside it. */
+  readonly usedReservationBytes?: number;
   readonly usage: QueryResult<{ readonly freeBytes: number; readonly thinPool?: ThinPoolUsage }>;
 }
 
@@ -44,13 +47,32 @@ export function getSnapshotAllocationBytes(
     .reduce((sum, { bytes = 0 }) => sum + bytes, 0);
 }
 
+/** On RAIDZ, the reservation of a zvol includes parity and padding, and so exceeds its size. */
+const maxReservedBytesPerByte = 4;
+
+/** Returns false if a snapshot fits even if all volumes are thick and full, so that ZFS need not be asked. */
+export function mayReservationsExceedPool(
+  { plugin, storage, capacity }: Pick<StorageFacts, 'plugin' | 'storage' | 'capacity'>,
+  volumes: readonly GuestVolume[],
+  reserveBytes: number,
+): boolean {
+  if (plugin !== 'zfspool' || capacity === undefined) return false;
+  const own = volumes.filter((volume) => volume.storage === storage && isVolumeInSnapshots(volume));
+  const sizeBytes = own.reduce((sum, { bytes = Number.POSITIVE_INFINITY }) => sum + bytes, 0);
+  return capacity.freeBytes < sizeBytes * maxReservedBytesPerByte + reserveBytes;
+}
+
 /** A pool that is known to be short is reported before one that could not be read. */
 export function assessPoolSpace(pools: readonly PoolFacts[], reserveBytes: number, downloadBytes: number): PoolVerdict {
-  const verdicts = pools.map((pool) => assessPool(pool, reserveBytes + writtenBytesPerDownloadedByte * downloadBytes));
+  const verdicts = pools.map((pool) => assessPool(pool, reserveBytes, reserveBytes + writtenBytesPerDownloadedByte * downloadBytes));
   return verdicts.find(({ kind }) => kind === 'short') ?? verdicts.find(({ kind }) => kind === 'unknown') ?? { kind: 'enough' };
 }
 
-function assessPool({ node, storage, usage, snapshotBytes }: PoolFacts, neededBytes: number): PoolVerdict {
+function assessPool(
+  { node, storage, usage, snapshotBytes, usedReservationBytes = 0 }: PoolFacts,
+  reserveBytes: number,
+  neededBytes: number,
+): PoolVerdict {
   const subject = `storage ${storage} on ${node}`;
   if (!usage.known)
     return {
@@ -72,6 +94,12 @@ function assessPool({ node, storage, usage, snapshotBytes }: PoolFacts, neededBy
       kind: 'short',
       why: `${subject} has ${formatBytes(freeBytes)} free, and patching this guest needs ${formatBytes(neededBytes)}`,
       remedy: 'delete old snapshots or unused disks on that storage, or enlarge it; limits.pool_free_mib sets the reserve',
+    };
+  if (freeBytes < usedReservationBytes + reserveBytes)
+    return {
+      kind: 'short',
+      why: `${subject} has ${formatBytes(freeBytes)} free, and a snapshot of this guest's thick zvols needs ${formatBytes(usedReservationBytes + reserveBytes)}`,
+      remedy: 'free space on that storage, or name a storage in the setting backup for this guest',
     };
   const problem = thinPool === undefined ? undefined : findThinPoolProblem(thinPool, { node, storage });
   return problem === undefined ? { kind: 'enough' } : { kind: 'short', ...problem };

@@ -70,6 +70,7 @@ import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machi
 import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts';
 import { brokenRepositoryVersionsQuery } from '../../src/clients/apt/broken-repositories.ts';
 import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
+import { zfsSnapshotsQuery, zfsUsedReservationQuery } from '../../src/stages/os-patching/clients/zfs.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
@@ -99,6 +100,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   autofsMapQuery: [autofsMapQuery],
   mountUnitQuery: [mountUnitQuery],
   kernelRouteQuery: [kernelRouteQuery],
+  zfsSnapshotsQuery: [zfsSnapshotsQuery],
+  zfsUsedReservationQuery: [zfsUsedReservationQuery],
   thinPoolUsageQuery: [thinPoolUsageQuery],
   partialUpgradeSimulationQuery: [(word) => aptSimulation.partialUpgradeSimulationQuery([word])],
   removalSimulationQuery: [(word) => aptSimulation.removalSimulationQuery(['bash', word])],

@@ -145,8 +145,8 @@ const lasting: readonly (readonly [title: string, found: string | undefined, exp
     'pve2 and pve3: its HA rule does not allow that node',
   ],
   [
-    'an HA target without a replica',
-    findObstacle(managed(replicated(replica('pve2'))), withHa()),
+    'an HA target without a replica, if a rule would undo a move ahead of maintenance',
+    findObstacle(managed(replicated(replica('pve2'))), withHa({ nodes: ['pve1'] })),
     'the HA manager may send it to pve3: it has no replica there',
   ],
   [
@@ -215,6 +215,7 @@ const passing: readonly (readonly [title: string, found: string | undefined])[] 
   ['a disabled replication', findObstacle(replicated(replica('pve2', { switchedOff: true })), healthy)],
   ['unknown replicas', findObstacle(vm(localDisk, { replicas: unknownValue('timeout') }), healthy)],
   ['one node that receives no guests', findObstacle(vm(), healthy, closed('pve2'))],
+  ['an HA guest with one replica', findObstacle(managed(replicated(replica('pve2'))), withHa(), closed('pve3'))],
   ['an HA rule that prefers the replica', findObstacle(managed(replicated(replica('pve2'))), withHa(prefersPve2))],
   ['maintenance of the preferred HA target', findObstacle(managed(replicated(replica('pve2'))), withHa(prefersPve2, 'maintenance'))],
   ['an offline node in a strict HA rule', findObstacle(managed(vm()), withHa({ ...prefersPve2, strict: true }, 'unknown'))],

@@ -6,6 +6,7 @@ import {
   getSnapshotAllocationBytes,
   type PoolFacts,
   type PoolVerdict,
+  mayReservationsExceedPool,
 } from '../../src/gates/pool-space.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { gib, mib } from '../../src/model/text/format.ts';
@@ -96,4 +97,31 @@ test('a preallocated storage needs room for the snapshot, and for nothing else',
     why: 'storage tank on pve2 has 1 GiB free, and a snapshot of this guest takes the full size of its disks, 2 GiB',
     remedy: 'delete old snapshots or unused disks on that storage, enlarge it, or set snapshot: false for this guest',
   });
+});
+
+test('a snapshot of thick zvols needs their used reservation beside the reserve', () => {
+  const assess = (freeBytes: number) =>
+    assessPoolSpace([{ node: 'pve1', storage: 'tank', usedReservationBytes: 700, usage: { known: true, value: { freeBytes } } }], 100, 0);
+  assert.deepEqual(assess(800), { kind: 'enough' });
+  assert.deepEqual(assess(799), {
+    kind: 'short',
+    why: "storage tank on pve1 has 799 B free, and a snapshot of this guest's thick zvols needs 800 B",
+    remedy: 'free space on that storage, or name a storage in the setting backup for this guest',
+  });
+});
+
+test('asks ZFS about reservations only if they could exceed the free space', () => {
+  const disk = { key: 'scsi0', storage: 'tank', volume: 'tank:vm-1-disk-0', use: 'disk', declaredShared: false } as const;
+  const volumes = [
+    { ...disk, bytes: 100 },
+    { ...disk, key: 'unused0' },
+    { ...disk, storage: 'other' },
+  ];
+  const pool = (freeBytes: number, plugin = 'zfspool') => ({ plugin, storage: 'tank', capacity: { totalBytes: 1000, freeBytes } });
+  const pools = [pool(409), pool(410), pool(409, 'lvmthin'), { plugin: 'zfspool', storage: 'tank' }];
+  assert.deepEqual(
+    pools.map((one) => mayReservationsExceedPool(one, volumes, 10)),
+    [true, false, false, false],
+  );
+  assert.equal(mayReservationsExceedPool(pool(1000), [disk], 10), true);
 });

@@ -248,7 +248,7 @@ export const clusterDamage = {
     102: { lock: 'zqlock' },
     103: { unavailable: { pve3: ['zqstorage'] }, storage: 'zqstorage' },
     104: { pool: 'zqoffice', replicas: { pve3: { age: '90h', error: 'zqreplication $URL' } } },
-    105: { pool: 'zqoffice' },
+    105: { pool: 'zqoffice', 'zfs-snapshots': ['zqzfssnapshot'] },
   },
   ha: { rules: [{ services: ['vm:103'], nodes: ['pve2', 'pve3'], options: { zqrulekey: 'zqrulevalue $URL' } }] },
   ceph: { ...workingCluster.ceph, checks: { ZQFAULT: { message: 'zqcephfault $URL' } }, 'group-flags': { zqbucket: ['nodown'] } },

@@ -99,6 +99,7 @@ function getCommandForm([program, ...words]: Argv): string {
     case 'pvecm':
     case 'systemctl':
     case 'apt-mark':
+    case 'zfs':
     case 'zpool':
     case 'timedatectl':
       return `${program} ${first}`;

@@ -42,9 +42,11 @@ function printPvesrStatus(process: SimProcess): number {
   const { world, node } = process;
   process.out('JobID      Enabled    Target                           LastSync             NextSync   Duration  FailCount State');
   for (const guest of world.guests.on(node.name))
-    for (const [index, [target, { error, disabled, failedAttempts = 0 }]] of [...guest.replicas].entries()) {
+    for (const [index, [target, { error, disabled, failedAttempts = 0, retryAtMs = 0 }]] of [...guest.replicas].entries()) {
       const syncedAtMs = getLastReplicationMs(world, guest, target);
       const last = syncedAtMs === undefined ? '-' : world.dateTime(node.getWallTimeMs(syncedAtMs)).replace(' ', '_');
+      const awaitsRetry = world.timers.now() < retryAtMs;
+      const isSyncing = index === 0 && world.timers.now() < guest.replicatesUntilMs;
       const cells = [
         `${guest.vmid}-${index}`.padEnd(10),
         (disabled === true ? 'No' : 'Yes').padEnd(10),
@@ -52,8 +54,8 @@ function printPvesrStatus(process: SimProcess): number {
         last.padStart(20),
         'pending'.padStart(20),
         '2.51'.padStart(10),
-        `${failedAttempts + (error === undefined ? 0 : 3)}`.padStart(10),
-        error ?? 'OK',
+        `${failedAttempts + (error === undefined ? Number(awaitsRetry) : 3)}`.padStart(10),
+        isSyncing ? 'SYNCING' : (error ?? (awaitsRetry ? "command '/usr/bin/ssh' failed: exit code 255" : 'OK')),
       ];
       process.out(cells.join(' '));
     }

@@ -6,6 +6,8 @@ import type { SimGuest, SnapshotLock } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { captureSystemState } from '../../hosts/system-state.ts';
 import { runAsGuestTask, findLocalGuestOrFail, failIfGuestActionRefused, type GuestCommandArgs } from './guest-command.ts';
+import { findZfsRollbackRefusal, findZfsSnapshotRefusal } from '../storage/zfs.ts';
+import { getLastReplicationMs } from '../../cluster/replication.ts';
 
 type Kind = SimGuest['kind'];
 
@@ -20,6 +22,8 @@ export async function simulateSnapshotCreate(
   if (refusalCode !== undefined) return refusalCode;
   if (guest.snapshots.includes(name)) return process.fail(255, `snapshot name '${name}' already used`);
   if (!guest.supportsSnapshots) return process.fail(255, 'snapshot feature is not available');
+  const shortage = findZfsSnapshotRefusal(process, guest, name);
+  if (shortage !== undefined) return process.fail(255, 'snapshot create failed: starting cleanup', shortage);
   const [disk] = guest.disks;
   if (kind === 'qemu' && disk !== undefined)
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
@@ -45,6 +49,10 @@ export async function simulateSnapshotDelete(
   const refusalCode = failIfGuestActionRefused(process, guest, 2);
   if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
+  if (await isHeldBySync(process, guest)) return process.fail(255, 'Failed to obtain guest migration lock - replication running?');
+  const waitingJob = listSyncTimesMs(process, guest).findIndex((atMs) => atMs <= (guest.replicationBaseLostAtMs ?? 0));
+  if (waitingJob !== -1 && options['force'] === undefined)
+    return process.fail(255, `snapshot '${name}' needed by replication job '${guest.vmid}-${waitingJob}' - run replication first`);
   const isIncomplete = guest.incomplete.has(name);
   guest.incomplete.set(name, 'delete');
   if (isIncomplete && options['force'] === undefined) {
@@ -70,6 +78,12 @@ export async function simulateSnapshotRollback(
   if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
   if (guest.incomplete.has(name)) return process.fail(255, 'unable to rollback to incomplete snapshot (snapstate = prepare)');
+  if (await isHeldBySync(process, guest))
+    return process.fail(255, `can't lock file '/var/lock/pve-manager/pve-migrate-${guest.vmid}' - got timeout`);
+  const refusal = findZfsRollbackRefusal(process, guest, name);
+  if (refusal !== undefined) return process.fail(255, refusal);
+  if ([guest.replicatesUntilMs, ...listSyncTimesMs(process, guest)].some((atMs) => atMs > (guest.snapshotTakenAtMs.get(name) ?? 0)))
+    guest.replicationBaseLostAtMs = process.world.timers.now();
   const { title } = guest;
   const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
   const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
@@ -92,6 +106,18 @@ export async function simulateSnapshotRollback(
     guest.rolledBackTo = name;
     guest.isFreshlyRolledBack = true;
   });
+}
+
+/** Proxmox VE waits ten seconds for the lock of a running sync. */
+async function isHeldBySync(process: SimProcess, guest: SimGuest): Promise<boolean> {
+  const leftMs = guest.replicatesUntilMs - process.world.timers.now();
+  if (leftMs > 0) await process.wait(Math.min(leftMs, 10_000));
+  return leftMs > 10_000;
+}
+
+/** A job that has never run has the time 0. */
+function listSyncTimesMs({ world }: SimProcess, guest: SimGuest): readonly number[] {
+  return [...guest.replicas.keys()].map((target) => getLastReplicationMs(world, guest, target) ?? 0);
 }
 
 /** This is the default of `deadlines.rejoin`. */

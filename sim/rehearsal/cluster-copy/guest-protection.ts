@@ -15,12 +15,14 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
   const guests = Object.entries(world.guests ?? {}).map(([vmid, spec]): readonly [string, GuestSpec] => {
     const title = formatGuestTitle({ kind: spec.kind ?? 'qemu', vmid: Number(vmid), name: spec.name ?? '' });
     const turn = turns.get(title);
-    const backups = record.systems[title]?.backups;
+    const { backups, usedReservationBytes: thickDataBytes = 0 } = record.systems[title] ?? {};
     return [
       vmid,
       {
         ...spec,
         ...(turn === undefined || findReasonForNoSnapshot(turn) === undefined ? {} : { withoutSnapshots: true }),
+        ...(turn?.steps.some((step) => step.hasExternalSnapshots) === true ? { zfsSnapshots: ['external'] } : {}),
+        ...(thickDataBytes === 0 ? {} : { thickDataBytes }),
         ...(backups === undefined ? {} : copyBackups(spec, backups, world, cluster.takenAtMs)),
       },
     ];

@@ -27,6 +27,7 @@ const sizeKeys: Readonly<Record<string, string>> = {
   takesBytes: 'takes',
   diskBytes: 'disk',
   archiveBytes: 'archive',
+  thickDataBytes: 'thick-data',
   totalBytes: 'total',
   freeBytes: 'free',
   usedBytes: 'used',

@@ -45,7 +45,10 @@ const plannedBackup = object<PlannedBackup>({
 const step = named(
   'Step',
   'One step of a run. Its other fields depend on its kind, and are not part of the interface.',
-  openObject<Pick<Step, 'id' | 'kind' | 'node' | 'why'> & Pick<MachineStep, 'usuallyS' | 'backup' | 'withoutSnapshot' | 'rollbackMode'>>({
+  openObject<
+    Pick<Step, 'id' | 'kind' | 'node' | 'why'> &
+      Pick<MachineStep, 'usuallyS' | 'backup' | 'withoutSnapshot' | 'rollbackMode' | 'hasExternalSnapshots'>
+  >({
     id: [text, 'The id in plans, logs and reports, such as `pve/pve2/reboot`.'],
     kind: [text, 'What the step does, such as `reboot` or `guests:restart`.'],
     node: [text, 'The machine that it works on.', { as: 'machine' }],
@@ -53,6 +56,10 @@ const step = named(
     usuallyS: [optional(number), 'The estimated duration, until the step has been measured.', { as: 'estimatedSeconds' }],
     backup: [optional(plannedBackup), 'Set on the step that backs a guest up.'],
     rollbackMode: [optional(oneOf('automatic', 'manual')), 'Set on the snapshot step: how a guest that its update breaks is rolled back.'],
+    hasExternalSnapshots: [
+      flag,
+      "Set on the snapshot step: true if another tool snapshots the guest's ZFS volumes, which can prevent a rollback.",
+    ],
     withoutSnapshot: [optional(text), "Set on a guest's first step: why it goes without the snapshot that its settings ask for."],
   }),
 );

@@ -87,6 +87,8 @@ export const turnResult = named(
     unrelatedDamage: [optional(texts), 'The damage that the guest also has without its update.'],
     isUpdateBlamed: [optional(boolean), 'Whether the update is blamed, if a rollback has not made the guest work.'],
     isSkippedForFault: [flag, 'True if the guest was left unchanged, because it could not get its backup.'],
+    failedReplicationJobs: [optional(list(text)), 'The replication jobs that failed during its reboot.'],
+    lackedSnapshotSpace: [flag, 'True if its storage had no room for its snapshot.'],
     hasNewerUpdates: [flag, 'True if newer updates appeared during the run.'],
   }),
 );

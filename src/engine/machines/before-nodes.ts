@@ -11,7 +11,7 @@ import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
-import type { PlannedMachine } from '../runtime.ts';
+import type { PlannedMachine, PlannedSkip } from '../runtime.ts';
 
 /**
  * Says how much of a guest's update happens before the nodes are patched.
@@ -87,9 +87,11 @@ export function markGuestsToPatchBeforeNodes(
 }
 
 /** A guest that proxroll may not restart for its own updates leaves no work if patching the nodes restarts it anyway. */
-export function creditRestartByNodes(skipped: SkippedMachine, { nodePlans }: Pick<Plan, 'nodePlans'>): SkippedMachine {
+export function creditRestartByNodes({ whyIfRestarted, ...skipped }: PlannedSkip, { nodePlans }: Pick<Plan, 'nodePlans'>): SkippedMachine {
   const { subject, onlyNeedsRestart } = skipped;
-  return onlyNeedsRestart === true && nodePlans.flatMap(listDisruptedGuests).some(({ title }) => title === subject)
+  const isRestarted = (): boolean => nodePlans.flatMap(listDisruptedGuests).some(({ title }) => title === subject);
+  if (whyIfRestarted !== undefined && isRestarted()) return { ...skipped, why: whyIfRestarted };
+  return onlyNeedsRestart === true && isRestarted()
     ? { subject, why: 'nothing pending; patching its node gives it the restart that is due', upToDate: true, onlyNeedsRestart }
     : skipped;
 }

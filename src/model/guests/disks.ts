@@ -26,6 +26,10 @@ export function listLocalDisks(guest: GuestFacts, cluster: ClusterState): readon
   );
 }
 
+export function isVolumeInSnapshots({ key, use }: GuestVolume): boolean {
+  return use !== 'iso' && use !== 'cloud-init' && !key.startsWith('unused');
+}
+
 /** An EFI disk holds only a few megabytes of firmware settings, so it may always be copied. */
 export function isEfiDisk({ key }: GuestVolume): boolean {
   return /^efidisk\d+$/.test(key);

@@ -91,7 +91,10 @@ export function listHaTargetNodes(guest: GuestFacts, cluster: ClusterState): rea
   return allowed.filter((name) => priorities[name] === highest);
 }
 
-/** Lists the nodes to which an HA guest can move before maintenance begins, without being moved back at once or taking others along. */
+/**
+ * Lists the nodes to which an HA guest can move before maintenance begins, without being moved back at once or taking others along. If some
+ * of them have its replica, only those count.
+ */
 export function listTargetsBeforeHaMaintenance(guest: GuestFacts, cluster: ClusterState): readonly string[] {
   const rules = cluster.ha.known && cluster.ha.value.kind === 'used' ? cluster.ha.value.rules : undefined;
   const isTied = (rules?.known === true ? rules.value : []).some(
@@ -99,7 +102,24 @@ export function listTargetsBeforeHaMaintenance(guest: GuestFacts, cluster: Clust
   );
   const priorities = getHaNodePriorities(guest, cluster);
   const getPriority = (node: string): number => priorities[node] ?? Number.NaN;
-  return isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => getPriority(target) >= getPriority(guest.node));
+  const targets = isTied ? [] : listHaTargetNodes(guest, cluster).filter((target) => getPriority(target) >= getPriority(guest.node));
+  const withReplica = targets.filter((target) => hasReplicationJob(guest, target));
+  return withReplica.length > 0 ? withReplica : targets;
+}
+
+function hasReplicationJob({ replicas }: GuestFacts, node: string): boolean {
+  return replicas?.known === true && replicas.value.some(({ target }) => target === node);
+}
+
+/** Returns true if the guest is sent to its replica before maintenance, because the HA manager could pick a node without one. */
+export function movesToReplicaFirst(guest: GuestFacts, cluster: ClusterState): boolean {
+  if (guest.replicas === undefined || listHaTargetNodes(guest, cluster).every((target) => hasReplicationJob(guest, target))) return false;
+  return listTargetsBeforeHaMaintenance(guest, cluster).some((target) => hasReplicationJob(guest, target));
+}
+
+/** Lists the nodes on which an HA guest may end up when its node is drained. */
+export function listHaDrainTargets(guest: GuestFacts, cluster: ClusterState): readonly string[] {
+  return movesToReplicaFirst(guest, cluster) ? listTargetsBeforeHaMaintenance(guest, cluster) : listHaTargetNodes(guest, cluster);
 }
 
 interface ServiceLocation {

@@ -2,7 +2,7 @@
 import { getNodeOrThrow, type ClusterState } from '../cluster/cluster-state.ts';
 import { hasMixedNodeVersions, isDowngradePending } from '../cluster/node-versions.ts';
 import type { GuestFacts } from './guest.ts';
-import { listHaTargetNodes, listTargetsBeforeHaMaintenance } from './ha-rules.ts';
+import { listHaDrainTargets, listTargetsBeforeHaMaintenance, movesToReplicaFirst } from './ha-rules.ts';
 import {
   describeStayOnNewerVersion,
   findVersionObstacles,
@@ -14,7 +14,7 @@ import {
 /** Lists the nodes that the HA manager may pick although they would refuse the guest. */
 export function listRefusingHaTargets(guest: GuestFacts, cluster: ClusterState): readonly string[] {
   if (!hasMixedNodeVersions(cluster)) return [];
-  return listHaTargetNodes(guest, cluster).filter((target) => findVersionObstacles(guest, target, cluster).length > 0);
+  return listHaDrainTargets(guest, cluster).filter((target) => findVersionObstacles(guest, target, cluster).length > 0);
 }
 
 function listAcceptingTargets(guest: GuestFacts, cluster: ClusterState): readonly string[] {
@@ -39,8 +39,9 @@ export function listSuitableHaTargets(
   config: ManualNodeSetting,
   avoided: readonly string[] = [],
 ): readonly string[] {
-  const suitable = listTargetsByVersions(guest, cluster, config);
-  if (!avoided.some((node) => listHaTargetNodes(guest, cluster).includes(node))) return suitable;
+  const byVersions = listTargetsByVersions(guest, cluster, config);
+  const suitable = byVersions.length === 0 && movesToReplicaFirst(guest, cluster) ? listHaDrainTargets(guest, cluster) : byVersions;
+  if (!avoided.some((node) => listHaDrainTargets(guest, cluster).includes(node))) return suitable;
   const others = (suitable.length > 0 ? suitable : listAcceptingTargets(guest, cluster)).filter((node) => !avoided.includes(node));
   return others.length > 0 ? others : suitable;
 }
@@ -52,5 +53,5 @@ function listTargetsByVersions(guest: GuestFacts, cluster: ClusterState, config:
   const returnable = accepting.filter((target) => !isOneWayTarget(target, guest.node, cluster, config));
   // The HA manager does not try to bring back a guest that left before the maintenance.
   if (isRefusedAtHome || returnable.length === 0) return accepting;
-  return returnable.length < listHaTargetNodes(guest, cluster).length ? returnable : [];
+  return returnable.length < listHaDrainTargets(guest, cluster).length ? returnable : [];
 }

@@ -7,7 +7,7 @@ import type { NodeFacts } from '../cluster/node.ts';
 import { getPveRelease, hasMixedPveReleases, isAwaitingReleaseReboot, newestPveRelease } from '../cluster/pve-release.ts';
 import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
-import { getHaNodePriorities, listHaTargetNodes } from './ha-rules.ts';
+import { getHaNodePriorities, listHaDrainTargets } from './ha-rules.ts';
 import { listUnavoidableHaTargets } from './ha-version-targets.ts';
 
 /** Explains why the releases of the two nodes forbid moving any guest from `source` to `target`, whether it is running or not. */
@@ -36,7 +36,7 @@ export function listHaTargetsOnWrongRelease(guest: GuestFacts, cluster: ClusterS
   const refusing = listUnavoidableHaTargets(guest, cluster);
   if (!hasMixedPveReleases(cluster)) return refusing;
   const source = getNodeOrThrow(cluster, guest.node);
-  const candidates = new Set(listHaTargetNodes(guest, cluster));
+  const candidates = new Set(listHaDrainTargets(guest, cluster));
   return cluster.nodes.flatMap((node) =>
     refusing.includes(node.name) || (candidates.has(node.name) && findReleaseObstacles(source, node).length > 0) ? [node.name] : [],
   );
@@ -92,7 +92,7 @@ export function listForbiddenHaFailbacks(maintenance: NodeInMaintenance, cluster
     const location = service.target ?? service.node;
     // A guest that is still on the node may leave before the HA manager learns that the maintenance is over, and would then come back.
     const mayStillLeave = location === node && isBeingEmptied;
-    const from = (mayStillLeave ? listHaTargetNodes(guest, cluster) : [location]).find((name) => sources.has(name));
+    const from = (mayStillLeave ? listHaDrainTargets(guest, cluster) : [location]).find((name) => sources.has(name));
     if (from === undefined) return [];
     const hasLeftNode = mayStillLeave || service.maintenanceNode === node;
     return isDrawnToNode(node, from, hasLeftNode, getHaNodePriorities(guest, afterMaintenance)) ? [{ guest, from }] : [];

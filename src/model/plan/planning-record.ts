@@ -34,6 +34,8 @@ export interface InspectedSystem {
   readonly lacksAgent: boolean;
   readonly isUnattended: boolean;
   readonly reclaimable?: ReclaimableSpace;
+  /** The space that a snapshot of a guest's thick zvols takes at once. */
+  readonly usedReservationBytes?: number;
   /** Set for a guest with the setting `backup`: what that storage lists for it. */
   readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]> };
 }

@@ -18,6 +18,10 @@ export function findReasonForNoSnapshot({ steps }: Turn): string | undefined {
   return steps.find(({ withoutSnapshot }) => withoutSnapshot !== undefined)?.withoutSnapshot;
 }
 
+export function isRollbackUncertain({ steps }: Turn): boolean {
+  return steps.some(({ rollbackMode, hasExternalSnapshots }) => rollbackMode === 'automatic' && hasExternalSnapshots === true);
+}
+
 const freezeTexts: Readonly<Record<NonNullable<PlannedBackup['freeze']>, string>> = {
   moment: 'the backup freezes it for a moment, to snapshot its volumes together',
   copy: 'the backup freezes it while the last changes are copied, because vzdump cannot use a snapshot of its volumes',
@@ -35,6 +39,7 @@ export function describePlannedBackup({ storage, leftOut, freeze }: PlannedBacku
 function describeRollback(turn: Turn): readonly string[] {
   if (turn.steps[0]?.guest === undefined || !changesSoftware(turn)) return [];
   if (!takesSnapshot(turn)) return [findPlannedBackup(turn) === undefined ? 'no rollback' : 'restore by hand'];
+  if (isRollbackUncertain(turn)) return ['automatic rollback, unless another tool takes a ZFS snapshot meanwhile'];
   return turn.steps.flatMap(({ rollbackMode }) =>
     rollbackMode === undefined ? [] : [rollbackMode === 'automatic' ? 'automatic rollback' : 'rollback by hand'],
   );

@@ -175,6 +175,8 @@ export interface MachineStep extends StepBase {
   readonly withoutSnapshot?: string;
   /** Set on the snapshot step: who rolls the guest back if its update breaks it. Plans of release 0.6.0 and older do not say. */
   readonly rollbackMode?: 'automatic' | 'manual';
+  /** Set on the snapshot step if another tool snapshots the guest's ZFS volumes. */
+  readonly hasExternalSnapshots?: true;
   /** Set on the rollback step: what the rollback is meant to repair. */
   readonly damage?: readonly string[];
   /**

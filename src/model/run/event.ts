@@ -258,6 +258,8 @@ export type RunEvent =
       readonly unrelatedDamage?: readonly string[];
       /** Whether the update is blamed for any damage. It is set if a rollback, now or earlier, has not made the guest work. */
       readonly isUpdateBlamed?: boolean;
+      /** True if the guest's storage had no room for its snapshot. */
+      readonly lackedSnapshotSpace?: true;
       /** True if the guest was left unchanged, because it could not get its backup. That is a fault, but no failure of its update. */
       readonly isSkippedForFault?: true;
       /** True if the node turned out to be up to date when the run reached it. */
@@ -269,6 +271,8 @@ export type RunEvent =
       readonly hasOutdatedCeph?: true;
       /** True if updates appeared while the node waited between its upgrade and its reboot. */
       readonly hasNewerUpdates?: true;
+      /** The IDs of the replication jobs that failed during the node's reboot. */
+      readonly failedReplicationJobs?: readonly string[];
     }
   /** `restarted` counts the node's Ceph daemons that were restarted. `left` describes those that still run old code, with the reasons. */
   | { readonly type: 'ceph.done'; readonly node: string; readonly restarted: number; readonly left: readonly string[] }

@@ -73,6 +73,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'update-grub': '',
   'update-initramfs': '-_',
   vzdump: '\\d_?',
+  zfs: 'rollback -r _',
   zgenhostid: '-_',
   zpool: 'status|clear _',
 };

@@ -94,7 +94,7 @@ export function formatRemainingMachineWork(remaining: readonly string[]): string
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
 function describeAppliedChanges(
-  { node, stage, packages, rebooted, restartedCephDaemons = 0 }: Omit<MachinePatchOutcome, 'atMs'>,
+  { node, stage, packages, rebooted, restartedCephDaemons = 0, failedReplicationJobs: jobs }: Omit<MachinePatchOutcome, 'atMs'>,
   { steps, plan }: RunState,
 ): string {
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
@@ -109,7 +109,9 @@ function describeAppliedChanges(
   }
   if (restartedCephDaemons > 0) return `${pluralize(packages, 'package')}, ${pluralize(restartedCephDaemons, 'Ceph daemon')} restarted`;
   if (packages === 0 && !rebooted) return 'nothing pending';
-  return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
+  const replication =
+    jobs === undefined ? '' : ` (which made replication ${jobs.length === 1 ? 'job' : 'jobs'} ${formatList(jobs)} fail; retried)`;
+  return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}${replication}`;
 }
 
 /** Returns `12 packages installed, restarted`, or an empty string if the machine is as it was. The notes of a rollback say the rest. */

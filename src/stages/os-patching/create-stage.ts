@@ -15,7 +15,7 @@ import { learnSecurityFixes } from '../../engine/cves/learn-fixes.ts';
 import { planningRetryAfterMs } from '../../engine/cves/pending-cves.ts';
 import { isUpgradeStep } from '../../engine/machines/turn-progress.ts';
 import { createMachineStep } from '../../engine/steps/step-handler.ts';
-import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan, PlannedSkip } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import { admitPackagesAfterPause } from './changed-packages.ts';
 import { skipCommandOnlyMachines } from './command-only.ts';
@@ -56,6 +56,7 @@ import { readPatchHistory, type PatchHistory } from './withhold-updates.ts';
 import { findLastLockWait } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
+import { readUsedReservationBytes, readZfsSnapshotsOfStep } from './rollback/zfs-volumes.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -164,8 +165,11 @@ export function createOsPatchingStage(
             ...inspection,
             addresses: inspection.identity.addresses,
             ...(await readExistingBackups(machine, cluster, runtime)),
+            ...omitUndefined({
+              usedReservationBytes: machine.guest && (await readUsedReservationBytes(machine.guest, cluster, runtime.ports.shell)),
+            }),
           });
-      const plan = await planStage(name, inspected, cluster, runtime, steps, getSpecifics);
+      const plan = await planStage(name, inspected, history.records, cluster, runtime, steps, getSpecifics);
       return skipGuestsOnFullPools(
         {
           machines: sortMachinesInPatchOrder(plan.machines, history.records).map((turn) => noteUnrelatedDamage(turn, history.records)),
@@ -196,7 +200,10 @@ export function createOsPatchingStage(
     concludeFailure: concludeGuestFailure,
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
     getHealthBaseline: getRecordedBaseline,
-    afterFailure: async (step, context) => [...describeKeptGuestSnapshot(step, context), ...(await describeKeptGuestBackup(step, context))],
+    afterFailure: async (step, context) => [
+      ...describeKeptGuestSnapshot(step, context, await readZfsSnapshotsOfStep(step, context)),
+      ...(await describeKeptGuestBackup(step, context)),
+    ],
     deleteDownloads: deleteMachineDownloads,
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
@@ -222,6 +229,7 @@ interface StageSpecifics {
 async function planStage(
   stage: string,
   inspected: readonly InspectedMachine[],
+  records: readonly MachineRecord[],
   cluster: ClusterState,
   runtime: Pick<Runtime, 'config' | 'onBug' | 'ports'>,
   steps: OsPatchingHandlers,
@@ -295,7 +303,8 @@ async function planStage(
     if (obstacle !== undefined) return obstacle;
     if (!plan.steps.some(isUpgradeStep)) return findUnmetBackupRequirement(machine, runtime.config, cluster) ?? plan;
     // Only a guest that is going to be changed is worth the queries.
-    const protection = await chooseProtection(machine, consumers.machine, inspection.fuseMounts, cluster, runtime);
+    const record = findMachineRecord(records, machine.title);
+    const protection = await chooseProtection(machine, consumers.machine, inspection.fuseMounts, cluster, runtime, record);
     if ('why' in protection) return protection;
     const unmet = protection.backup === undefined ? findUnmetBackupRequirement(machine, runtime.config, cluster) : undefined;
     if (unmet !== undefined) return unmet;
@@ -332,9 +341,9 @@ function limitToApprovedRestart(machine: MachineToPatch, { approvedWithoutRestar
     : machine;
 }
 
-function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined): SkipReason {
+function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined): Omit<PlannedSkip, 'subject'> {
   if (restart === undefined) return reason;
-  return isSkippedAsUpToDate(reason) ? restart : { ...reason, why: `${reason.why}; ${restart.why}` };
+  return isSkippedAsUpToDate(reason) ? restart : { ...reason, why: `${reason.why}; ${restart.why}`, whyIfRestarted: reason.why };
 }
 
 /**

@@ -179,6 +179,7 @@ export function planMachinePatching(
     loadedDrivers,
     snapshot,
     withoutSnapshot,
+    hasExternalSnapshots,
     backup,
     needed,
     restartsForFixes = true,
@@ -284,6 +285,7 @@ export function planMachinePatching(
         ? [
             step('snapshot', 'taking a snapshot in case the upgrade breaks something', {
               rollbackMode: mayRollBack ? 'automatic' : 'manual',
+              ...(hasExternalSnapshots === true ? { hasExternalSnapshots } : {}),
             }),
           ]
         : []),
@@ -305,7 +307,7 @@ export function planMachinePatching(
       ...(cleansUp || removesUnattended ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
       step('prove', 'checking that all services are back'),
       ...afterProof.map(extraStep),
-      ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
+      ...(snapshot && changesSoftware ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
       ...(backupSteps.length === 0 ? [] : [step('drop-backup', "deleting proxroll's earlier backups, if any, after a successful check")]),
     ],
     plannedWork: [

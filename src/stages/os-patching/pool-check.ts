@@ -10,7 +10,14 @@ import type { Runtime, StagePlan } from '../../engine/runtime.ts';
 import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
-import { allocatesOnWrite, assessPoolSpace, getSnapshotAllocationBytes, type PoolFacts, type PoolVerdict } from '../../gates/pool-space.ts';
+import {
+  allocatesOnWrite,
+  assessPoolSpace,
+  getSnapshotAllocationBytes,
+  type PoolFacts,
+  type PoolVerdict,
+  mayReservationsExceedPool,
+} from '../../gates/pool-space.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { listGuestDiskStorages } from '../../model/cluster/mounts.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
@@ -20,6 +27,8 @@ import { knownValue, mapQueryResult, unknownValue, valueOrDefault } from '../../
 import { PauseError } from '../../model/run/pause.ts';
 import { gib, mib } from '../../model/text/format.ts';
 import { readGuestAndHaState } from '../pve/discovery/observe-guests.ts';
+import { readUsedReservationBytes } from './rollback/zfs-volumes.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
 
 const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
 const writingWords: readonly string[] = ['fetch', 'snapshot', ...upgradeWords, 'update-app'];
@@ -46,6 +55,39 @@ export async function skipGuestsOnFullPools(
     machines: assessed.flatMap(({ machine, verdict }) => (verdict.kind === 'enough' ? [machine] : [])),
     skippedMachines: [...plan.skippedMachines, ...skipped],
   };
+}
+
+/** Says why the guest's snapshot does not fit. */
+export async function findSnapshotSpaceShortage(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+): Promise<SkipReason | undefined> {
+  const reserveBytes = runtime.config.limits.pool_free_mib * mib;
+  for (const row of valueOrDefault(cluster.storages, [])) {
+    const { node, storage, capacity } = row;
+    if (node !== guest.node || capacity === undefined) continue;
+    const needs = await readSnapshotNeeds(guest, row, cluster, runtime);
+    if (needs === undefined) continue;
+    const verdict = assessPoolSpace([{ node, storage, ...needs, usage: knownValue(capacity) }], reserveBytes, 0);
+    if (verdict.kind === 'short') return { why: verdict.why, remedy: verdict.remedy };
+  }
+  return undefined;
+}
+
+/** Returns `undefined` if the space that a snapshot takes at once is none, or certainly fits. */
+async function readSnapshotNeeds(
+  guest: GuestFacts,
+  row: StorageFacts,
+  cluster: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<Pick<PoolFacts, 'snapshotBytes' | 'usedReservationBytes'> | undefined> {
+  const volumes = guest.config.known ? guest.config.value.volumes : [];
+  const snapshotBytes = getSnapshotAllocationBytes(row, volumes);
+  if (snapshotBytes > 0) return { snapshotBytes };
+  if (!mayReservationsExceedPool(row, volumes, config.limits.pool_free_mib * mib)) return undefined;
+  const usedReservationBytes = await readUsedReservationBytes(guest, cluster, ports.shell, row.storage);
+  return usedReservationBytes === 0 ? undefined : { usedReservationBytes };
 }
 
 /** Checks the pools again before the step starts, because the plan may be days old and the guest may have moved. */
@@ -84,8 +126,9 @@ async function assessPoolsBeforeStep(
   step: MachineStep,
   takesSnapshot: boolean,
   cluster: ClusterState,
-  { ports: { shell }, config }: Pick<Runtime, 'ports' | 'config'>,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<PoolVerdict> {
+  const [{ shell }, { config }] = [runtime.ports, runtime];
   const reserveBytes = config.limits.pool_free_mib * mib;
   const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   if (guest === undefined || reserveBytes === 0) return { kind: 'enough' };
@@ -93,7 +136,7 @@ async function assessPoolsBeforeStep(
   const local: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
   const pools = await readPools(
     guest,
-    takesSnapshot,
+    takesSnapshot ? (row) => readSnapshotNeeds(guest, row, cluster, runtime) : undefined,
     cluster,
     inside.through === undefined ? local : { shell, host: inside.through.node },
     local,
@@ -122,7 +165,7 @@ async function assessPoolsWithDownload(
 
 async function readPools(
   guest: GuestFacts,
-  takesSnapshot: boolean,
+  readNeeds: ((row: StorageFacts) => ReturnType<typeof readSnapshotNeeds>) | undefined,
   { storages }: ClusterState,
   node: HostShell,
   local: HostShell,
@@ -131,12 +174,12 @@ async function readPools(
   const pools: PoolFacts[] = [];
   for (const storage of listGuestDiskStorages(guest)) {
     const row = valueOrDefault(storages, []).find((candidate) => candidate.node === guest.node && candidate.storage === storage);
-    const snapshotBytes = takesSnapshot && row !== undefined ? getSnapshotAllocationBytes(row, guest.config.value.volumes) : 0;
-    if (row !== undefined && !allocatesOnWrite(row) && snapshotBytes === 0) continue;
+    const needs = row && (await readNeeds?.(row));
+    if (row !== undefined && !allocatesOnWrite(row) && needs === undefined) continue;
     pools.push({
       node: guest.node,
       storage,
-      ...(snapshotBytes === 0 ? {} : { snapshotBytes }),
+      ...needs,
       usage: storages.known ? await readUsage(row, node, local) : storages,
     });
   }

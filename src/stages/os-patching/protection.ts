@@ -10,11 +10,18 @@ import { planBackup } from './backup/plan-backup.ts';
 import { findFreezeHazard } from './freeze-hazard.ts';
 import type { MachineToPatch } from './machine.ts';
 import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
+import { readZfsSnapshots } from './rollback/zfs-volumes.ts';
+import { hasExternalSnapshots } from '../../gates/zfs-rollback.ts';
+import { findSnapshotSpaceShortage } from './pool-check.ts';
+import { findEarlierSnapshotShortage } from './rollback/snapshot-shortage.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
 
 export interface Protection {
   readonly snapshot: boolean;
   /** Why the guest goes without the snapshot that its settings ask for. */
   readonly withoutSnapshot?: string;
+  /** True if another tool snapshots the guest's ZFS volumes, which can prevent a rollback. */
+  readonly hasExternalSnapshots?: boolean;
   readonly backup?: PlannedBackup;
 }
 
@@ -25,6 +32,7 @@ export async function chooseProtection(
   fuseMounts: QueryResult<readonly string[]>,
   cluster: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
+  record?: MachineRecord,
 ): Promise<Protection | SkipReason> {
   const { guest, settings } = machine;
   if (guest === undefined) return { snapshot: false };
@@ -33,8 +41,11 @@ export async function chooseProtection(
   const mounts = valueOrDefault(fuseMounts, []);
   const obstacle =
     (await findSnapshotObstacle(machine, cluster, runtime)) ??
-    (await findFreezeHazard(guest, mounts, ['snapshot', settings.snapshot], cluster, runtime));
-  if (settings.snapshot !== false && obstacle === undefined) return { snapshot: true };
+    (await findFreezeHazard(guest, mounts, ['snapshot', settings.snapshot], cluster, runtime)) ??
+    (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime)) ??
+    (typeof settings.backup === 'string' ? await findEarlierSnapshotShortage(record, runtime.ports.store) : undefined);
+  if (settings.snapshot !== false && obstacle === undefined)
+    return { snapshot: true, hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, cluster, runtime.ports.shell)) };
   const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
   if (typeof settings.backup !== 'string') return obstacle === undefined || settings.snapshot === 'if-possible' ? unprotected : obstacle;
   const backup =

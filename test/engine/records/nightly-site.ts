@@ -1,4 +1,4 @@
-/** One node whose containers are patched every night, with the whole program and its messages. */
+/** One node whose containers are patched every night, and the nodes of their replicas, with the whole program and its messages. */
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
@@ -26,10 +26,11 @@ export class NightlySite {
   ): Promise<NightlySite> {
     const storages = { zfs: { type: 'zfspool', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
     const common = `time_zone: UTC\nreceivers: { us: { kind: mail, to: [root] } }\nschedules: { nightly: { schedule: daily 03:00, ${schedule} } }`;
+    const names = ['pve1', ...Object.values(guests).flatMap(({ replicas = {} }) => Object.keys(replicas))];
     const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
     return new NightlySite(
       await SimulatedProgram.make({
-        world: { nodes: { pve1: {} }, storages, guests },
+        world: { nodes: Object.fromEntries(names.map((name) => [name, {}])), storages, guests },
         ownNode: 'pve1',
         config: `${common}\n${config}\n`,
         mail,

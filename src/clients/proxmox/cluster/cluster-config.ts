@@ -32,6 +32,8 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly mappedFolders: readonly { readonly mapping: string; readonly node: string; readonly path: string }[];
   /** The pool of each LVM-thin storage, as `VOLUME_GROUP/NAME`. */
   readonly thinPools: readonly { readonly storage: string; readonly name: string }[];
+  /** The dataset that holds the volumes of each local ZFS storage, such as `rpool/data`. */
+  readonly zfsPools: readonly { readonly storage: string; readonly name: string }[];
   /** Maps each storage name to its snippets folder. */
   readonly snippetFolders: Readonly<Record<string, string>>;
   /**
@@ -88,6 +90,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
       storageFolders: sections('storage.cfg').flatMap(parseStorageFolder),
       mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
       thinPools: sections('storage.cfg').flatMap(parseThinPool),
+      zfsPools: sections('storage.cfg').flatMap(parseZfsPool),
       snippetFolders: findSnippetFolders(sections('storage.cfg')),
       ...omitUndefined({ storages, crs, migrationNetwork }),
       ...(maxWorkers >= 1 ? { maxWorkers } : {}),
@@ -198,4 +201,9 @@ function parseMappedFolders({ id: mapping, keys }: Section): ClusterConfig['mapp
 function parseThinPool(storage: Section): ClusterConfig['thinPools'] {
   const [group, pool] = [getValue(storage, 'vgname'), getValue(storage, 'thinpool')];
   return storage.type === 'lvmthin' && group !== undefined && pool !== undefined ? [{ storage: storage.id, name: `${group}/${pool}` }] : [];
+}
+
+function parseZfsPool(storage: Section): ClusterConfig['zfsPools'] {
+  const name = getValue(storage, 'pool') ?? '';
+  return storage.type === 'zfspool' && /^\w[\w.:/-]*$/.test(name) ? [{ storage: storage.id, name }] : [];
 }

@@ -142,7 +142,7 @@ export function didCommandFailBeforeTouchingGuest(log: string): boolean {
 }
 
 export function wasCommandRefusedByLock(log: string): boolean {
-  return /can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked/.test(log);
+  return /can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked|Failed to obtain guest migration lock/.test(log);
 }
 
 /**

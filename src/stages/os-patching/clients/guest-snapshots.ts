@@ -7,6 +7,7 @@ import { jsonQuery, lenientBooleanSchema } from '../../../clients/core/lenient-j
 import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
+import { wasCommandRefusedByLock } from '../../../clients/proxmox/guests/qm-pct.ts';
 
 type GuestRef = Pick<GuestExecRoute, 'kind' | 'vmid'>;
 
@@ -60,6 +61,20 @@ export function snapshotSupportQuery(node: string, { kind, vmid }: GuestRef): Qu
 /** Returns whether the log of a failed snapshot says that one of the guest's storages cannot take snapshots. */
 export function lacksSnapshotSupport(log: string): boolean {
   return log.includes('snapshot feature is not available');
+}
+
+export function lacksSnapshotSpace(log: string): boolean {
+  return log.includes('cannot create snapshot') && log.includes('out of space');
+}
+
+/** A rollback removes the newer snapshots of replication. Until each job has run again, ours is its only base, which `--force` would destroy. */
+export function isSnapshotNeededByReplication(log: string): boolean {
+  return log.includes('needed by replication job');
+}
+
+/** Returns whether the log of a failed deletion shows a cause that ends by itself. */
+export function wasDeletionRefusedForNow(log: string): boolean {
+  return wasCommandRefusedByLock(log) || isSnapshotNeededByReplication(log);
 }
 
 export function getRunSnapshotName(run: string): string {

@@ -16,10 +16,13 @@ import {
   guestSnapshotsQuery,
   guestSnapshotStateQuery,
   repairSnapshotArgv,
+  isSnapshotNeededByReplication,
+  wasDeletionRefusedForNow,
 } from '../clients/guest-snapshots.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers } from '../rollback/snapshot-leftovers.ts';
 import { formatSnapshotRemovalCommands } from '../rollback/snapshot-repair.ts';
 import type { CopyTracker } from './copy-tracker.ts';
+import { waitForRunningSyncs } from '../../pve/migration/running-syncs.ts';
 
 export interface HostedGuest {
   readonly hostShell: HostShell;
@@ -39,7 +42,13 @@ export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest
   }
 }
 
-/** A guest that somebody else has locked is left for the next run. */
+/** A deletion can be left to the next run, so it is not worth a long wait. */
+export const maxSyncWaitForDeletionMs = 10 * 60_000;
+
+/** A replication job that never succeeds refuses every deletion, so the refusal of an older snapshot is reported before they pile up. */
+const maxQuietRefusalAgeMs = 60 * 3_600_000;
+
+/** A guest that somebody else has locked, or whose replication still needs the snapshot, is left for the next run. */
 export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, target: HostedGuest): Promise<void> {
   const [{ context }, { hostShell, guest }, { name = '' }] = [tracker, target, copy];
   // An earlier process may have been interrupted during a deletion.
@@ -48,6 +57,12 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
   // Only a forced deletion removes a half-deleted snapshot, and that can leave data behind.
   if (before.leftovers.kind === 'none') {
     if (before.isLocked) return;
+    const { name: node } = hostShell.host;
+    await waitForRunningSyncs(
+      [{ vmid: guest.vmid, node }],
+      { subject: node, purpose: 'optional', timeoutMs: maxSyncWaitForDeletionMs },
+      context,
+    );
     await tracker.record(copy, 'deleting');
     job = await finishJob(target, context, deleteSnapshotArgv(guest, name));
   }
@@ -56,10 +71,14 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
   if (hasTried && (await readLeftovers(target, name)).leftovers.kind === 'repairable')
     await finishJob(target, context, repairSnapshotArgv(guest, name, 'unlock'));
   const { leftovers, isLocked } = await readLeftovers(target, name);
-  if (leftovers.kind === 'none' && isLocked) return;
+  const log = job.kind === 'failed' ? job.log : '';
+  const mayWait = wasDeletionRefusedForNow(log) && context.runtime.ports.clock.now() - copy.atMs < maxQuietRefusalAgeMs;
+  if (leftovers.kind === 'none' && (isLocked || mayWait)) return;
   await tracker.record(copy, 'undeletable', {
     what: `could not be deleted: ${job.kind === 'failed' ? job.cause : "see the guest's task log in Proxmox VE"}`,
-    remedy: `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
+    remedy: isSnapshotNeededByReplication(log)
+      ? `let that job succeed once, and the next run deletes the snapshot; on ${hostShell.host.name}: pvesr status`
+      : `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
   });
 }
 

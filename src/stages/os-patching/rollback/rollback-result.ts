@@ -13,6 +13,7 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { describeDiscardedWrites } from './rollback-facts.ts';
 import { findDoubt } from '../../../engine/machines/remaining-work.ts';
+import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 
 const guestIsDown: readonly string[] = ['the guest does not start or answer'];
 
@@ -35,6 +36,7 @@ export async function concludeGuestFailure(
   code: PauseCode | undefined,
   context: RunContext,
 ): Promise<FailureConclusion> {
+  if (getGuestsLackingSnapshotSpace(context).has(last.node)) return { notes: [], lackedSnapshotSpace: true };
   const rollback = context.state().steps.get(getSiblingStepId(last, 'roll-back'))?.step;
   if (rollback === undefined) return concludeWithoutRollback(last, code, context);
   const worksAgain = code === undefined || isStepOfKind(last, 'drop-snapshot');

@@ -9,6 +9,8 @@ import {
   getRunSnapshotName,
   guestSnapshotsQuery,
   lacksSnapshotSupport,
+  wasDeletionRefusedForNow,
+  lacksSnapshotSpace,
 } from '../clients/guest-snapshots.ts';
 import { readHaState } from '../../../clients/proxmox/ha-manager.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
@@ -30,6 +32,7 @@ import { findCopyPileUp } from '../../../gates/guest-copies.ts';
 import { describeCopy } from '../../../model/records/guest-copy.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { identifySnapshots } from '../copies/own-snapshots.ts';
+import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
@@ -61,6 +64,7 @@ export const takeSnapshotHandler = defineGuestJobStep(
     },
     satisfied: async (step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
+      if (tool.job.kind === 'failed' && lacksSnapshotSpace(tool.job.log)) getGuestsLackingSnapshotSpace(context).add(step.node);
       if (tool.job.kind === 'failed') throw createSnapshotFailure(step, tool.job.cause, lacksSnapshotSupport(tool.job.log));
       if (!(await listProxrollSnapshots(tool)).includes(name))
         return { yes: false, evidence: 'the snapshot does not exist yet', again: true };
@@ -135,6 +139,10 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       if (repair !== undefined) return repair;
       const isOver = job.kind === 'failed' || (job.kind === 'succeeded' && leftovers.kind === 'manual');
       if (!isOver) return { yes: false, evidence: `snapshot ${name} still exists`, again: true };
+      // The next run knows only a snapshot whose step has succeeded.
+      const isIntact = leftovers.kind === 'none' && getRollbackSnapshotName(step, context) !== undefined;
+      if (isIntact && job.kind === 'failed' && wasDeletionRefusedForNow(job.log))
+        return { yes: true, detail: `${name} is left for the next run` };
       const locked = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? ' and keeps the guest locked' : '';
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({

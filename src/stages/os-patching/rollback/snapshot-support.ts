@@ -16,6 +16,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { snapshotSupportQuery } from '../clients/guest-snapshots.ts';
 import type { MachineToPatch } from '../machine.ts';
+import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';
 
 /** If Proxmox VE gives no answer, the snapshot is tried. A guest whose snapshot fails is not patched either. */
 export async function findSnapshotObstacle(
@@ -70,8 +71,7 @@ export function suggestSetting({ vmid, name }: GuestFacts, setting: string, conf
 
 function listDoubtfulVolumes({ config, node }: GuestFacts, { storages }: ClusterState): readonly GuestVolume[] {
   const capable = valueOrDefault(storages, []).filter((row) => row.node === node && pluginsWithSnapshots.includes(row.plugin));
-  const isInSnapshot = ({ key, use }: GuestVolume) => use !== 'iso' && use !== 'cloud-init' && !key.startsWith('unused');
   const hasSnapshots = ({ storage, volume }: GuestVolume) =>
     storage !== undefined && (volume.endsWith('.qcow2') || capable.some((row) => row.storage === storage));
-  return config.known ? config.value.volumes.filter((volume) => isInSnapshot(volume) && !hasSnapshots(volume)) : [];
+  return config.known ? config.value.volumes.filter((volume) => isVolumeInSnapshots(volume) && !hasSnapshots(volume)) : [];
 }

@@ -14,6 +14,7 @@ import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { guestSnapshotStateQuery, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
+import { waitForSyncsBeforeStep } from '../../pve/migration/running-syncs.ts';
 
 interface LockWait {
   readonly lock: string;
@@ -83,12 +84,32 @@ export function withGuestLock(
   return { ...handler, waitUntilReady: async (step, context) => (await waitForGuestLock(step, getLimitMs(step, context), context)) > 0 };
 }
 
+/** Also waits for the guest's replication. A sync does not keep a guest from starting or stopping, so only snapshot operations need this. */
+export function withGuestLockAndSync(
+  handler: MachineStepHandler,
+  limits: Partial<Record<'lock' | 'sync', (step: MachineStep, context: RunContext) => number>> = {},
+): MachineStepHandler {
+  const locked = withGuestLock(handler, limits.lock);
+  return {
+    ...handler,
+    waitUntilReady: async (step, context) => {
+      const wasLocked = (await locked.waitUntilReady?.(step, context)) === true;
+      const route = step.guest && context.hosts.get(step.node).through;
+      const guests = route === undefined ? [] : [{ vmid: route.vmid, node: route.node.name }];
+      if (!(await waitForSyncsBeforeStep(step, guests, context, limits.sync?.(step, context)))) return wasLocked;
+      // A backup may have begun meanwhile.
+      await locked.waitUntilReady?.(step, context);
+      return true;
+    },
+  };
+}
+
 /** Waits in the middle of a step. The probe must extend the step's deadline by the returned time. */
 export function waitForGuestLockInProbe(step: MachineStep, context: RunContext): Promise<number> {
   return waitForGuestLock(step, Number.POSITIVE_INFINITY, ignoringControlRequests(context));
 }
 
-/** Replication holds a lock file that the guest's configuration does not show, so it cannot be polled. */
+/** Some tasks hold a lock file that the guest's configuration does not show. */
 const hiddenLockDelayMs = 30_000;
 
 /** Asks for another attempt if the job was refused because of another task. Returns `undefined` if the step must handle the job itself. */

@@ -14,11 +14,13 @@ import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHan
 import { backUpGuestHandler } from '../backup/backup-step.ts';
 import { deleteEarlierBackupsHandler } from '../backup/earlier-backups.ts';
 import { withPartialUpgradeResult } from './partial-upgrade.ts';
-import { withGuestLock } from './guest-lock.ts';
+import { withGuestLock, withGuestLockAndSync } from './guest-lock.ts';
 import { getRollbackTimeLeftMs } from '../rollback/rollback-facts.ts';
 import { handBackToHaHandler, takeOutOfHaHandler, withHaFailover } from '../rollback/ha-steps.ts';
 import { freeSpaceHandler } from './apt-cache.ts';
 import { withHaHandBack } from './ha-restart.ts';
+import { withRollbackReadiness } from '../rollback/rollback-readiness.ts';
+import { maxSyncWaitForDeletionMs } from '../copies/own-snapshots.ts';
 
 const nonAptHandlers = Object.fromEntries(
   nonAptDistributions.flatMap((system) => [
@@ -31,7 +33,7 @@ const sharedHandlers = {
   refresh: refreshMachinePackageListsHandler,
   'free-space': freeSpaceHandler,
   fetch: withPoolCheck(downloadMachinePackagesHandler),
-  snapshot: withGuestLock(withPoolCheck(takeSnapshotHandler)),
+  snapshot: withGuestLockAndSync(withPoolCheck(takeSnapshotHandler)),
   vzdump: backUpGuestHandler,
   upgrade: withPartialUpgradeResult(withPoolCheck(upgradeMachineHandler)),
   'update-app': withPoolCheck(runUpdateCommandHandler),
@@ -39,12 +41,12 @@ const sharedHandlers = {
   'agent-device': withGuestLock(enableGuestAgentHandler),
   restart: withGuestLock(withHaHandBack(restartMachineHandler)),
   'clean-up': cleanUpMachineHandler,
-  'ha-off': withGuestLock(takeOutOfHaHandler, getRollbackTimeLeftMs),
+  'ha-off': withRollbackReadiness(takeOutOfHaHandler),
   'ha-on': handBackToHaHandler,
-  'shut-down': withGuestLock(withHaFailover(shutDownForRollbackHandler), getRollbackTimeLeftMs),
-  'roll-back': withGuestLock(withHaFailover(rollBackGuestHandler)),
+  'shut-down': withRollbackReadiness(withHaFailover(shutDownForRollbackHandler)),
+  'roll-back': withGuestLockAndSync(withHaFailover(rollBackGuestHandler), { sync: getRollbackTimeLeftMs }),
   start: withGuestLock(withHaFailover(startAfterRollbackHandler)),
-  'drop-snapshot': withGuestLock(deleteSnapshotHandler),
+  'drop-snapshot': withGuestLockAndSync(deleteSnapshotHandler, { sync: () => maxSyncWaitForDeletionMs }),
   'drop-backup': deleteEarlierBackupsHandler,
   ...nonAptHandlers,
 };

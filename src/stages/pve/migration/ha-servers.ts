@@ -60,32 +60,39 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
     throw new StepNotAllowedError(
       `the name server ${formatGuestTitle(move.guest)} must leave first, and its move to ${move.target} has not begun`,
     );
-  if ((await findDueMove()) !== undefined) await retryOrPause(move.guest, move.target, context);
+  if ((await findDueMove()) !== undefined) {
+    const headline = `the HA manager did not move ${formatGuestTitle(move.guest)} from ${node} to ${move.target}`;
+    await countFailedMove(
+      move.guest,
+      new PauseError('drain.refused', {
+        headline,
+        evidence: 'it is a name server, and HA maintenance would take it down together with the other one',
+        advice: (retry) => `fix the cause that the Proxmox VE task log shows, or move one of the name servers yourself; then: ${retry}`,
+      }),
+      context,
+    );
+    throw new StepNotAllowedError(headline);
+  }
 }
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
-    /** The VMID of the name server for each move ahead of HA maintenance that has failed in this process. */
-    failedNameServerMoves?: number[];
+    /** The VMID for each move ahead of HA maintenance that has failed in this process. */
+    failedMovesAhead?: number[];
     /** The moves ahead of HA maintenance that this process has requested. The journal has only those of guests that return to the node. */
     movesAheadOfHaMaintenance?: { readonly vmid: number; readonly home: string }[];
   }
 }
 
-async function retryOrPause(guest: GuestFacts, target: string, context: RunContext): Promise<never> {
-  const { vmid, node } = guest;
-  const failures = (context.perRun.failedNameServerMoves ??= []);
+/** @throws `pause` once the guest has no attempt left. */
+export async function countFailedMove({ vmid, node }: GuestFacts, pause: PauseError, context: RunContext): Promise<void> {
+  const failures = (context.perRun.failedMovesAhead ??= []);
   failures.push(vmid);
-  const headline = `the HA manager did not move ${formatGuestTitle(guest)} from ${node} to ${target}`;
-  if (failures.filter((failed) => failed === vmid).length < context.runtime.config.attempts.guest) throw new StepNotAllowedError(headline);
+  if (failures.filter((failed) => failed === vmid).length < context.runtime.config.attempts.guest) return;
   const change = findGuestChange(context.state(), vmid);
   if (change?.kind === 'ha-moved' && change.home === node)
     await context.record({ type: 'change.reverted', change, detail: 'it was not moved' });
-  throw new PauseError('drain.refused', {
-    headline,
-    evidence: 'it is a name server, and HA maintenance would take it down together with the other one',
-    advice: (retry) => `fix the cause that the Proxmox VE task log shows, or move one of the name servers yourself; then: ${retry}`,
-  });
+  throw pause;
 }
 
 /**
@@ -105,7 +112,7 @@ export async function moveStorageServersBeforeHaMaintenance(step: EnableHaMainte
 }
 
 /**
- * Moves the guests for which the HA manager could pick a node that refuses them, that got worse, or from which they could not return.
+ * Moves the guests for which the HA manager could pick a node that refuses them, lacks their replica or got worse, or from which they could not return.
  *
  * @param known - The cluster with the current machine types of the node's VMs.
  */
@@ -173,7 +180,7 @@ async function moveAhead(
 }
 
 /** A guest whose move has failed is down until the HA manager starts it again, and is not recognised as a name server meanwhile. */
-async function waitForMovesToEnd(node: string, context: RunContext): Promise<void> {
+export async function waitForMovesToEnd(node: string, context: RunContext, timeoutMs = moveTimeoutMs): Promise<void> {
   const journaled = context.state().temporaryChanges.filter((change) => change.kind === 'ha-moved');
   const moves = [...journaled, ...(context.perRun.movesAheadOfHaMaintenance ?? [])];
   const vmids = moves.filter(({ home }) => home === node).map(({ vmid }) => vmid);
@@ -187,7 +194,7 @@ async function waitForMovesToEnd(node: string, context: RunContext): Promise<voi
     if (remaining.length > 0) await context.refreshClusterState();
     return { value: undefined };
   };
-  await waitUntil({ purpose: 'completion', timeoutMs: moveTimeoutMs, pollMs: 2000, poll }, context);
+  await waitUntil({ purpose: 'completion', timeoutMs, pollMs: 2000, poll }, context);
 }
 
 /** The guest's node is asked too, because the cluster still shows a guest as running for some seconds after its move has failed. */
@@ -198,7 +205,7 @@ async function isAwaitingHaManager(guest: GuestFacts, context: RunContext): Prom
   return !(await wrapQueryErrorAsStepNotStarted(isGuestUp(guest, context)));
 }
 
-function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
+export function hasBegunToLeave(guest: GuestFacts, cluster: ClusterState): boolean {
   const service = listHaServices(cluster).find(({ sid }) => sid === getHaServiceId(guest));
   return service !== undefined && (service.target ?? service.node) !== guest.node;
 }

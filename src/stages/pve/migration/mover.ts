@@ -24,6 +24,7 @@ import type { GuestGoal } from '../guest-decisions/decide.ts';
 import { listAwaitedOperations } from '../guest-decisions/situation.ts';
 import { runRound } from './round.ts';
 import { beginRound, describeSituation, type Round, type Session } from './session.ts';
+import { createLockNotices } from './lock-notices.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -66,6 +67,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
   let lastResponseMs = clock.elapsed();
   let activeWarning: WarningEvent | undefined;
   let lastProgress = { key: '', state: context.state(), sinceMs: lastResponseMs };
+  const reportLocks = createLockNotices(context);
   const poll = async (): Promise<PollResult<MoveResult>> => {
     const { error, result } = await catchTransientError(() => runMoveRound(goal, beginRound(session)));
     const now = clock.elapsed();
@@ -79,6 +81,7 @@ export function moveGuests(goal: MoveGoal, session: Session, deadlineMs: number)
       if (!isStillOffline)
         activeWarning = await retractRunWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
+    if (step.kind === 'return' && error === undefined) await reportLocks(result.kind === 'waiting' ? (result.queue?.guests ?? []) : []);
     if (result.kind === 'reached' || now >= deadlineMs) return { value: result };
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (error instanceof ShellError && now - lastResponseMs >= silenceMs)

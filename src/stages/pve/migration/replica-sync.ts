@@ -17,6 +17,7 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
 import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/steps/wait.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
+import { waitForRunningSyncs } from './running-syncs.ts';
 
 interface ReplicaSync {
   readonly job: string;
@@ -78,6 +79,9 @@ export async function syncReplicasBeforeReturn(node: string, context: RunContext
   const hasStoppedGuests = temporaryChanges.some(({ kind }) => kind === 'guest-stopped' || kind === 'ha-stopped' || kind === 'guest-left');
   const timeoutMs = hasStoppedGuests ? 0 : minutesToMs(config.deadlines.guest);
   await syncReplicas(listStaleReplicas(returning, node, context), 'report', timeoutMs, context);
+  // The HA manager would stop a container, and only then find that a sync keeps it from moving.
+  const containers = returning.filter(({ kind, ha }) => kind === 'lxc' && ha !== undefined);
+  if (!hasStoppedGuests) await waitForRunningSyncs(containers, { subject: node, purpose: 'report', timeoutMs }, context);
 }
 
 /**

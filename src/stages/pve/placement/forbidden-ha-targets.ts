@@ -2,7 +2,7 @@
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { listHaTargetNodes } from '../../../model/guests/ha-rules.ts';
+import { listHaDrainTargets } from '../../../model/guests/ha-rules.ts';
 import type { PlacementConfig } from './targets.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
 
@@ -13,5 +13,5 @@ import { listNodesWithout } from '../../../config/node-settings.ts';
 export function listForbiddenHaTargets(guest: GuestFacts, cluster: ClusterState, config: PlacementConfig): readonly string[] {
   const forbidden = listNodesWithout('receive_guests', config);
   if (forbidden.length === 0 || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') return [];
-  return listHaTargetNodes(guest, cluster).filter((node) => forbidden.includes(node));
+  return listHaDrainTargets(guest, cluster).filter((node) => forbidden.includes(node));
 }

@@ -12,7 +12,7 @@ import {
   type DiskMigrationLimits,
 } from '../../../model/guests/disks.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
-import { listHaTargetNodes } from '../../../model/guests/ha-rules.ts';
+import { listHaDrainTargets } from '../../../model/guests/ha-rules.ts';
 import type { GuestPolicy } from '../../../model/guests/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 
@@ -24,7 +24,7 @@ export interface HaDiskCopies {
 
 export function predictHaDiskCopies(guest: GuestFacts, cluster: ClusterState, limits: DiskMigrationLimits): HaDiskCopies {
   const lacking = isGuestReplicated(guest)
-    ? listHaTargetNodes(guest, cluster)
+    ? listHaDrainTargets(guest, cluster)
         .map((target) => ({ target, why: findReplicaObstacles(guest, target, cluster, limits) }))
         .filter(({ why }) => why.length > 0)
     : [];

@@ -59,6 +59,7 @@ import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/planning/approved-versions.ts';
 import { yieldRebootToBackupJobs, yieldTurnToBackupJobs } from './backup-jobs.ts';
+import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -105,7 +106,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
   if (earlier !== undefined && goesDown)
     await recordNewKernel(node, 'rebooting', getUpgradePackages(before, context), before.before, context.getClusterState(), context);
   if (goesDown) await waitUntilRebootMayBePrepared(node, context);
-  await executeFinalWave(node, after, context);
+  const failedReplicationJobs = await executeFinalWave(node, after, context);
   await assertKernelRolledBack(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
@@ -120,6 +121,7 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     left: [...rejected, ...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
     ...(rejected.length === 0 ? {} : { failed: true }),
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
+    ...(failedReplicationJobs.length === 0 ? {} : { failedReplicationJobs }),
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
   if (context.state().pauses.length > 0) await forgetFailedReturn(node, context);
@@ -167,15 +169,24 @@ async function waitBeforePreparingReboot(node: string, context: RunContext): Pro
   }
 }
 
-/** Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again. */
-export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<void> {
+/**
+ * Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again.
+ *
+ * @returns The IDs of the replication jobs that failed while the node was down.
+ */
+export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<readonly string[]> {
+  let failedJobs: readonly FailedReplicationJob[] = [];
+  const wasDown = after.steps.some(({ kind }) => kind === 'reboot') || context.state().manualNode === node;
   for (const steps of groupConcurrentSteps(after.steps)) {
     if (steps.some(({ id, kind }) => kind === 'return' && context.state().steps.get(id)?.status === 'waiting'))
       await syncReplicasBeforeReturn(node, context);
     for (const step of steps) if (step.kind === 'maintenance-off') await endMaintenanceAloneIfBlocked(step, context);
     await executeStepsConcurrently(steps, context);
+    if (wasDown && steps.some(({ kind }) => kind === 'rejoin')) failedJobs = await listJobsFailedByReboot(node, context);
   }
   await waitForRestartedGuestsOrPause(node, context);
+  await restartFailedJobs(failedJobs, context);
+  return failedJobs.map(({ job }) => job);
 }
 
 /**

@@ -42,6 +42,7 @@ import { identifyGuest } from '../guest-decisions/actions.ts';
 import { findGuestChange } from '../guest-decisions/guest-state.ts';
 import { hasOwnHaMaintenance, isWithdrawalInTime } from '../guest-decisions/ha-evacuation.ts';
 import type { DrainInterruption } from '../guest-decisions/situation.ts';
+import { assertGuestsHaveReachedReplicas, assertNoHaGuestIsSyncing, waitForReplicatedHaGuests } from '../migration/ha-replicas.ts';
 
 /**
  * Guests may stop or start while the step waits for its node, and HA maintenance moves all of them at once. So the cluster state is read
@@ -71,6 +72,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
       );
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid), ...movedAhead])] });
   },
+  waitUntilReady: waitForReplicatedHaGuests,
   recheck: repeatNodeChecks,
   needsRecheck: mayBeMissingQuorumVotes,
   dependencies: (step, _remembered, context) => readDependenciesOfDisruptedGuests(step, context),
@@ -80,9 +82,11 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
     await assertNoHaGuestIsStarting(node, context);
     const cluster = await readMachinesOfNode(node, context);
     assertHaTargetsOnSuitableRelease(node, cluster, context);
+    await assertNoHaGuestIsSyncing(step, context);
     await moveNameServerBeforeHaMaintenance(step, context);
     await moveStorageServersBeforeHaMaintenance(step, context);
     await moveGuestsToSuitableNodes(step, cluster, context);
+    await assertGuestsHaveReachedReplicas(step, context);
     await releaseShutdownGuestsFromHa(node, context);
     await recordGuestsWithoutFailback(node, context);
     await confirmStepAllowed(step, context);

@@ -119,7 +119,7 @@ test('tries a failed move again once the name server runs, and then pauses and t
 
 test('counts the failed moves of each name server separately, and says what to do', async () => {
   const harness = await createNameServers('config: { attempts: { guest: 2 } }');
-  harness.context.perRun.failedNameServerMoves = [111];
+  harness.context.perRun.failedMovesAhead = [111];
   harness.world.guest(110).refusal = 'it is busy';
   await assert.rejects(enable(harness), StepNotAllowedError);
   await assert.rejects(enable(harness), { message: /move one of the name servers yourself; then: proxroll resume/ });

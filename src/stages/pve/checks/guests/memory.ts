@@ -4,7 +4,7 @@ import { isBasicHaScheduler } from '../../placement/ha-scheduler-kind.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { findReleaseHoldHint } from '../../placement/held-nodes.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { listHaTargetNodes } from '../../../../model/guests/ha-rules.ts';
+import { listHaDrainTargets } from '../../../../model/guests/ha-rules.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { findMigrationObstacles, getMemoryCapacity, getMigrationOptions, type GuestPlacementResult } from '../../placement/targets.ts';
 import type { MigrationPlanSummary } from '../../../../model/plan/plan.ts';
@@ -119,7 +119,7 @@ function listHaTargetObstacles(title: string | undefined, sentTo: string, { clus
 function adviseOnUnfitHaTarget(title: string | undefined, sentTo: string, context: PreflightContext): string {
   const { cluster, config } = context;
   const guest = findGuestByTitle(title, cluster);
-  const others = guest === undefined ? [] : listHaTargetNodes(guest, cluster).filter((name) => name !== sentTo);
+  const others = guest === undefined ? [] : listHaDrainTargets(guest, cluster).filter((name) => name !== sentTo);
   const unfit = [sentTo, ...others.filter((name) => listHaTargetObstacles(title, name, context).length > 0)];
   const repair =
     guest && (suggestPreparingTargets(unfit, { guest, cluster, config }) ?? suggestPreparingTargets([sentTo], { guest, cluster, config }));

@@ -2,7 +2,7 @@
 import { hasMixedPveReleases } from '../../../../model/cluster/pve-release.ts';
 import { chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { listHaTargetNodes } from '../../../../model/guests/ha-rules.ts';
+import { listHaDrainTargets } from '../../../../model/guests/ha-rules.ts';
 import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
 import { formatTruncatedList } from '../../../../model/text/truncated-list.ts';
 import { describeHaReleaseRisk } from '../../placement/ha-release-risk.ts';
@@ -26,7 +26,9 @@ export function checkReturnFromNewerRelease(
   const moves = search.solution.kind === 'planned' && config.return_guests ? search.solution.turns.flatMap(({ out }) => out) : [];
   const planned = new Map(moves.map(({ guest, to }) => [search.guests[guest]?.vmid, search.problem.nodes[to]?.name ?? node]));
   const listTargets = (guest: GuestFacts) =>
-    chooseEvacuationMethod(guest, cluster, config) === 'ha-manager' ? listHaTargetNodes(guest, cluster) : [planned.get(guest.vmid) ?? node];
+    chooseEvacuationMethod(guest, cluster, config) === 'ha-manager'
+      ? listHaDrainTargets(guest, cluster)
+      : [planned.get(guest.vmid) ?? node];
   const titles = guests.filter((guest) => listTargets(guest).some((to) => isOnNewerRelease(to, node, cluster))).map(formatGuestTitle);
   if (titles.length === 0) return [];
   return {

@@ -326,9 +326,10 @@ testCheck('guest-moves', [
   ],
   ['an HA guest with a fresh replica wherever it may be sent follows it', replicated([replica('pve2'), replica('pve3')]), 'nothing'],
   ['so does an HA container', replicated([replica('pve2'), replica('pve3')], { kind: 'lxc' }), 'nothing'],
+  ['one replica is enough for a guest that can move there first', replicated([replica('pve3')]), 'nothing'],
   [
     'a node without a replica that the HA manager may choose stops the run',
-    replicated([replica('pve3')]),
+    replicated([replica('pve3')], {}, affinity({ nodes: ['pve1'] })),
     [
       'blocker',
       /may send vm 101 from pve1 to pve2, where it has no recent replica/,

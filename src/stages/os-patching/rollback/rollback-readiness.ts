@@ -1,0 +1,38 @@
+/** Finds out whether Proxmox VE would accept a rollback, while the guest is still running. */
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
+import { withGuestLockAndSync } from '../steps/guest-lock.ts';
+import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { getRollbackSnapshotName } from './snapshot-steps.ts';
+import { readZfsSnapshotsOfStep } from './zfs-volumes.ts';
+
+/** A guest that is shut down later than this before its snapshot becomes too old would probably be stopped for nothing. */
+const shutdownMarginMs = 2 * 60_000;
+
+export function withRollbackReadiness(handler: MachineStepHandler): MachineStepHandler {
+  const checked: MachineStepHandler = {
+    ...handler,
+    remember: async (step, context) => {
+      const remembered = await handler.remember?.(step, context);
+      await assertRollbackPossible(step, context);
+      return remembered ?? {};
+    },
+  };
+  return withGuestLockAndSync(checked, {
+    lock: getRollbackTimeLeftMs,
+    sync: (step, context) => getRollbackTimeLeftMs(step, context) - shutdownMarginMs,
+  });
+}
+
+/** @throws PauseError */
+async function assertRollbackPossible(step: MachineStep, context: RunContext): Promise<void> {
+  if (hasSyncWaitTimedOut(step, context)) throw createRollbackRefusal(step, 'its replication did not finish in time', context);
+  const blockers = listRollbackBlockers(await readZfsSnapshotsOfStep(step, context), getRollbackSnapshotName(step, context) ?? '');
+  if (blockers.length === 0) return;
+  const names = formatShortList(blockers.map(({ dataset, name }) => `${dataset}@${name}`));
+  throw createRollbackRefusal(step, `a rollback would destroy newer ZFS snapshots: ${names}`, context);
+}
