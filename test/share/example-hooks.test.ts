@@ -69,6 +69,20 @@ test('healthchecks reports the start, and a failure for every outcome that needs
   });
 });
 
+test('healthchecks pings only the check of the schedule, or else the one without a name', async () => {
+  await withServer(200, async (port, paths) => {
+    const [file, origin] = [join(folder, 'urls'), `http://127.0.0.1:${port}`];
+    for (const first of ['# checks', `${origin}/other`]) {
+      writeFileSync(file, `${first}\nnightly ${origin}/n\r\n\nmonthly ${origin}/m`);
+      for (const schedule of ['nightly', 'monthly', '']) {
+        const variables = { PROXROLL_PHASE: 'after', PROXROLL_OUTCOME: 'success', PROXROLL_SCHEDULE: schedule };
+        assert.equal((await runExample('healthchecks', [file], variables)).exitCode, 0);
+      }
+    }
+    assert.deepEqual(paths, ['/n', '/m', '/n', '/m', '/other']);
+  });
+});
+
 test('healthchecks puts the signal into the path of a URL with a query', async () => {
   await withServer(200, async (port, paths) => {
     await ping(port, { PROXROLL_PHASE: 'after', PROXROLL_OUTCOME: 'failed' }, '/key/patching/?create=1');

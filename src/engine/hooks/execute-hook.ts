@@ -90,7 +90,7 @@ async function startUnit(execution: HookExecution, context: RunContext): Promise
   const { run } = context.state();
   const hostShell = getLocalShell(context);
   const unit = hookUnitName(run, execution.number);
-  const command = startHookUnitCommand({ ...execution, unit, environment: { ...buildHookEnvironment(execution), PROXROLL_RUN: run } });
+  const command = startHookUnitCommand({ ...execution, unit, environment: buildHookEnvironment(execution, context.state()) });
   const result = await runConfiguredCommand(hostShell, command, execution.command);
   // `systemd-run` also fails if the unit already exists, which happens when an earlier attempt started it but its response was lost. That
   // case is not an error.

@@ -8,6 +8,7 @@ import type { TimeInterval } from '../time/active-duration.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import type { DisruptedMachine, DisruptionOutcome } from './disruption.ts';
+import { defaultScheduleName, type RunSchedule } from './run-schedule.ts';
 
 export const hookScopes = ['run', 'nodes', 'guests', 'machines'] as const;
 export type HookScope = (typeof hookScopes)[number];
@@ -33,6 +34,13 @@ export interface HookCall {
   readonly timeoutMs: number;
   /** The result of the work on the machine, or of the whole run. It is passed only to a hook's "after" command. */
   readonly outcome?: DisruptionOutcome;
+}
+
+/** What a hook is told about its run. */
+export interface HookRun {
+  readonly run?: string;
+  readonly schedule?: RunSchedule | undefined;
+  readonly trigger?: 'timer' | undefined;
 }
 
 export type HookResult =
@@ -115,7 +123,7 @@ export function summarizeHookOutput({ output }: Pick<HookCompletion, 'output'>):
  * Builds the environment variables that tell a hook command for which machine and phase it runs. Machine names are passed only in the
  * environment, so that a shell cannot interpret them as code.
  */
-export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall): Readonly<Record<string, string>> {
+export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall, run?: HookRun): Readonly<Record<string, string>> {
   const machine = subject.kind === 'run' ? undefined : subject;
   const values = {
     PROXROLL_HOOK: hook,
@@ -126,6 +134,8 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
     PROXROLL_NODE: machine?.kind === 'node' ? machine.name : machine?.guest?.node,
     PROXROLL_CAUSE: machine === undefined || machine.turn === machine.title ? undefined : machine.turn,
     PROXROLL_OUTCOME: outcome,
+    PROXROLL_RUN: run?.run,
+    PROXROLL_SCHEDULE: run?.schedule?.name ?? (run?.trigger === 'timer' ? defaultScheduleName : undefined),
   };
   return Object.fromEntries(Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [[name, toSingleLine(value)]])));
 }
@@ -134,10 +144,10 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
  * Formats a command line with which the administrator can repeat the call in a shell. Arguments are not stored, so a command that has any is
  * named by its setting.
  *
- * @param run - The id of the run. The run's own log and journal leave it out.
+ * @param run - The run's own log and journal leave it out.
  */
-export function formatHookCommandLine(call: HookCall, run?: string): string {
-  const environment = { ...buildHookEnvironment(call), ...(run === undefined ? {} : { PROXROLL_RUN: run }) };
+export function formatHookCommandLine(call: HookCall, run?: HookRun): string {
+  const environment = buildHookEnvironment(call, run);
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${posixQuoteAll([value])}`);
   if (call.command.length > 1) return `run the ${call.phase} command of hook ${call.hook}, with the variables ${variables.join(' ')}`;
   return [...variables, describeArgv(call.command)].join(' ');

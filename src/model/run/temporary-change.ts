@@ -6,7 +6,7 @@ import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
-import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall } from './hook.ts';
+import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from './hook.ts';
 import type { DesiredSilence } from './silence.ts';
 
 interface NodeChangeBase<K extends string> {
@@ -190,7 +190,7 @@ interface ChangeFormatters<L> {
   readonly name: (change: L) => string;
   readonly text: (change: L) => string;
   /** Returns the command that reverts the change manually. */
-  readonly byHand: (change: L, run?: string) => string;
+  readonly byHand: (change: L, run?: HookRun) => string;
 }
 
 const getServiceId = ({ guest, vmid }: TemporaryGuestChange) => getHaServiceId({ kind: guest, vmid });
@@ -326,7 +326,7 @@ export function describeTemporaryChange(change: TemporaryChange): string {
   return getFormatters(change).text(change);
 }
 
-export function formatRevertCommand(change: TemporaryChange, run?: string): string {
+export function formatRevertCommand(change: TemporaryChange, run?: HookRun): string {
   const precondition = 'precondition' in change ? change.precondition : undefined;
   return `${precondition === undefined ? '' : `first ${precondition}; only then: `}${getFormatters(change).byHand(change, run)}`;
 }

@@ -13,6 +13,7 @@ import {
 import { findLastHaTarget, findNodeOfFailedStart, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import type { HookRun } from '../../model/run/hook.ts';
 
 type GuestMoveState = Pick<RunState, 'guests' | 'haActions'>;
 
@@ -23,11 +24,8 @@ export interface TemporaryChangeStatus {
 }
 
 /** Describes a temporary change. For a guest, the text depends on its latest move, which may be in progress or may have failed. */
-export function getTemporaryChangeStatus(
-  change: TemporaryChange,
-  state: GuestMoveState & { readonly run?: string },
-): TemporaryChangeStatus {
-  const defaults = { what: describeTemporaryChange(change), byHand: formatRevertCommand(change, state.run) };
+export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMoveState & HookRun): TemporaryChangeStatus {
+  const defaults = { what: describeTemporaryChange(change), byHand: formatRevertCommand(change, state) };
   if (!('vmid' in change)) return defaults;
   const move = state.guests.filter(({ vmid }) => vmid === change.vmid).at(-1);
   if (move?.end === 'under-way')
