@@ -63,6 +63,7 @@ const everyMetric: Required<ClusterMetrics> = {
   passedRunPausedAtMs: 1,
   lastRun,
   lostDrain: lastRun.drained,
+  deadlines: [{ stage: 'pve', machine: 'pve1', work: 'security', atMs: 1 }],
   areNodesScheduled: true,
   schedules: [
     {
@@ -100,6 +101,7 @@ export async function renderMetricsPage(): Promise<string> {
 - \`outcome\` is an [outcome](json.md#outcomes). \`result\` is the same, with \`failed\` for \`interrupted\`, and \`abandoned\` for \`cancelled\` and \`refused\`.
 - A drain counts neither as a success nor as a pause.
 - \`reason\` is \`kernel\`, or \`system\` for other updates that are not in use.
+- \`work\` is \`security\`, \`reboot\` or \`update-command\`.
 - The apt metrics exist only while a run installs packages. Their \`action\` is \`downloading\`, \`unpacking\`, \`setting up\`, \`removing\` or \`running triggers of\`.
 - A network device's new firmware counts as one pending package.
 
@@ -126,6 +128,8 @@ ${rows.join('\n')}
 | \`ProxrollOutOfSupport\` | a machine's release gets no more security updates |
 | \`ProxrollCertificateExpires\` | a [certificate](extras.md#certificates) expires within 14 days |
 | \`ProxrollUpdatesUnknown\`, \`ProxrollFiguresOld\` | a machine's updates have been unknown or stale for a day, or the nodes were last checked 8 days ago |
+
+The four alerts whose names end in \`Pending\` also wait until a day after the scheduled run that should have done the work.
 
 A schedule is stale one day after the first start that follows its last success. A run that overruns has until a day after its second window opens.
 

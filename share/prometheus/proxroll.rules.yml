@@ -95,7 +95,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#run.deadline{{ end }}'
 
       - alert: ProxrollRebootPending
-        expr: time() - proxroll_node_reboot_due_since_timestamp_seconds > 7 * 86400
+        expr: time() - proxroll_node_reboot_due_since_timestamp_seconds > 7 * 86400 unless ignoring (stage, machine, work) label_replace(proxroll_work_deadline_timestamp_seconds{stage="pve",work="reboot"}, "node", "$1", "machine", "(.*)") > time()
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -113,7 +113,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#reboot-due{{ end }}'
 
       - alert: ProxrollSecurityPending
-        expr: time() - proxroll_node_security_pending_since_timestamp_seconds > 7 * 86400
+        expr: time() - proxroll_node_security_pending_since_timestamp_seconds > 7 * 86400 unless ignoring (stage, machine, work) label_replace(proxroll_work_deadline_timestamp_seconds{stage="pve",work="security"}, "node", "$1", "machine", "(.*)") > time()
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -158,7 +158,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#node-health{{ end }}'
 
       - alert: ProxrollMachineSecurityPending
-        expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400
+        expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="security"} > time()
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -167,7 +167,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
       - alert: ProxrollUpdateCommandPending
-        expr: time() - proxroll_machine_update_command_pending_since_timestamp_seconds > 8 * 86400
+        expr: time() - proxroll_machine_update_command_pending_since_timestamp_seconds > 8 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="update-command"} > time()
         for: 15m
         labels: { severity: warning }
         annotations:

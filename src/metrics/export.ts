@@ -12,6 +12,7 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { getStepKindWithoutStage } from '../model/plan/step.ts';
 import { finishesWithinTimeout } from '../ports/clock.ts';
 import type { StateStore } from '../ports/store.ts';
+import { addDeadlinesToMetrics } from './deadlines.ts';
 import { formatPrometheusMetrics } from './prometheus-format.ts';
 import { readStepProgress } from '../engine/journal/progress.ts';
 import { readClusterHold } from '../engine/safety/cluster-hold.ts';
@@ -115,7 +116,9 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         };
         inventory ??= await readInventory(store);
         const complete = inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics;
-        await write(await formatPrometheusMetrics(omitOutdatedAllClear(complete, uninspected)));
+        await write(
+          await formatPrometheusMetrics(addDeadlinesToMetrics(omitOutdatedAllClear(complete, uninspected), runtime.config, clusterState)),
+        );
       })
       .catch(onTrouble);
   };
@@ -240,7 +243,11 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
       areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),
     }),
   };
-  return addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs);
+  return addDeadlinesToMetrics(
+    addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs),
+    runtime.config,
+    clusterState,
+  );
 }
 
 /**

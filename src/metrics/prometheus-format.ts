@@ -254,6 +254,11 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perInventoryRow('support_end_timestamp_seconds', 'When the security support of the installed release ends.', ({ row }) =>
     row.release?.supportEndsOn === undefined ? undefined : toSeconds(getSupportEndMs(row.release.supportEndsOn)),
   );
+  gauge(
+    'work_deadline_timestamp_seconds',
+    'When pending work should be done: a day after the first start of a schedule that does it. There is no series if none does.',
+    (metrics.deadlines ?? []).map(({ atMs, ...labels }) => [toSeconds(atMs), labels]),
+  );
   return registry.metrics();
 }
 

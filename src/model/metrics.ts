@@ -40,6 +40,15 @@ export interface ClusterMetrics {
   readonly machines?: readonly MachineMetrics[];
   /** The update metrics of every machine that is selected for patching, including the nodes. */
   readonly updates?: readonly UpdateMetrics[];
+  readonly deadlines?: readonly WorkDeadline[];
+}
+
+/** The time by which a scheduled run should have done a machine's pending work. */
+export interface WorkDeadline {
+  readonly stage: string;
+  readonly machine: string;
+  readonly work: 'security' | 'reboot' | 'update-command';
+  readonly atMs: number;
 }
 
 export interface UpdateMetrics extends AssessedRow {

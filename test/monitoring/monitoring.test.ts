@@ -49,6 +49,7 @@ const figures: ClusterMetrics = {
     temporaryChanges: [{ kind: 'noout', takenAtMs: 1_763_781_000_000 }],
     apt: [{ stage: 'pve', machine: 'pve2', action: 'unpacking', name: 'libc6', count: 34, of: 112, sinceMs: 1_763_783_000_000 }],
   },
+  deadlines: [{ stage: 'pve', machine: 'pve1', work: 'security', atMs: 1 }],
   areNodesScheduled: false,
   schedules: [
     {

@@ -397,3 +397,17 @@ tests:
               summary: The patch run of homelab waits for you
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#4
               description: 'It holds up the schedule nightly. On the node where proxroll runs: proxroll status says why and what to do; then: proxroll resume'
+  - name: pending work must wait for the run that is responsible for it
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_node_reboot_due_since_timestamp_seconds{cluster="homelab",node="pve2"}', values: '0x2900' }
+      - { series: 'proxroll_node_security_pending_since_timestamp_seconds{cluster="homelab",node="pve2"}', values: '0x2900' }
+      - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '0x2900' }
+      - { series: 'proxroll_machine_update_command_pending_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '0x2900' }
+      - { series: 'proxroll_work_deadline_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2",work="reboot"}', values: '777600x2900' }
+      - { series: 'proxroll_work_deadline_timestamp_seconds{cluster="homelab",stage="pve",machine="pve2",work="security"}', values: '777600x2900' }
+      - { series: 'proxroll_work_deadline_timestamp_seconds{cluster="homelab",stage="machines",machine="nas",work="security"}', values: '777600x2900' }
+      - { series: 'proxroll_work_deadline_timestamp_seconds{cluster="homelab",stage="machines",machine="nas",work="update-command"}', values: '777600x2900' }
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 8d23h, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 9d1h, exp_samples: [{ labels: '{}', value: 4 }] }

@@ -26,7 +26,10 @@ export function listUpgradingSchedules(
 }
 
 /** A target that cannot be resolved includes nothing. */
-export function resolveScheduleScope({ settings, config }: Schedule, cluster: Pick<ClusterState, 'nodes' | 'guests'>): ScheduleScope {
+export function resolveScheduleScope(
+  { settings, config }: Schedule,
+  cluster: Pick<ClusterState, 'guests'> & { readonly nodes: readonly { readonly name: string }[] },
+): ScheduleScope {
   const nodes = cluster.nodes.map(({ name }) => name);
   const { targets, stages } = settings ?? {};
   if (targets === undefined)

@@ -26,7 +26,8 @@ export function listStartsMs(times: readonly string[], timeZone: string, afterMs
 }
 
 export function findNextStartMs(times: readonly string[], timeZone: string, nowMs: number): number | undefined {
-  return listStartsMs(times, timeZone, nowMs, nowMs + maxGapMs)[0];
+  // Converting each start of a daily schedule is slow, and only the first is needed.
+  return listStartsMs(times, timeZone, nowMs, nowMs + dayMs)[0] ?? listStartsMs(times, timeZone, nowMs, nowMs + maxGapMs)[0];
 }
 
 /**
@@ -37,4 +38,9 @@ export function findInstantMs(minute: number, toWallClock: (ms: number) => numbe
   return [minute - minutesPerDay, minute + minutesPerDay]
     .map((nearby) => (minute - (toWallClock(nearby * minuteMs) - nearby)) * minuteMs)
     .find((ms) => toWallClock(ms) === minute);
+}
+
+export function startsMoreThanWeekly(times: readonly string[]): boolean {
+  const weeks = 4;
+  return listStartsMs(times, 'UTC', 0, weeks * 7 * dayMs).length > weeks;
 }

@@ -1,0 +1,72 @@
+/** Adds to pending work the time by which a scheduled run should have done it. The alerts about that work wait until then. */
+import { listSchedules, type Schedule } from '../config/schedules.ts';
+import type { Config } from '../config/schema.ts';
+import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { ClusterMetrics, WorkDeadline } from '../model/metrics.ts';
+import { unknownValue } from '../model/query-result.ts';
+import { findNextStartMs } from '../model/time/schedule-times.ts';
+
+/** A run has this long after its start, as it has before its schedule becomes stale. */
+const graceMs = 86_400_000;
+
+type PendingWork = Omit<WorkDeadline, 'atMs'> & { readonly sinceMs: number | undefined };
+
+const doesWork: Readonly<Record<WorkDeadline['work'], (config: Config) => boolean>> = {
+  security: ({ upgrade }) => upgrade !== 'none',
+  reboot: ({ reboot }) => reboot !== 'never',
+  'update-command': ({ upgrade, runSchedule }) => upgrade !== 'none' && runSchedule?.upgrade !== 'security',
+};
+
+/** Work that no schedule does gets no deadline. */
+export function addDeadlinesToMetrics(
+  metrics: ClusterMetrics,
+  config: Config,
+  cluster: Pick<ClusterState, 'guests'> | undefined,
+): ClusterMetrics {
+  const known = { nodes: metrics.nodes.map(({ node }) => ({ name: node })), guests: cluster?.guests ?? unknownValue('not read') };
+  const schedules = listSchedules(config).map((schedule) => ({ ...schedule, ...resolveScheduleScope(schedule, known) }));
+  // One refresh gives many machines the same time, and finding a start is slow.
+  const startsMs = new Map<string, number>();
+  const findDeadlineMs = ({ name, times }: Schedule, sinceMs: number): number => {
+    const key = `${name}/${sinceMs}`;
+    const startMs = startsMs.get(key) ?? findNextStartMs(times, config.time_zone, sinceMs) ?? Infinity;
+    startsMs.set(key, startMs);
+    // A run that waits for its second window has not passed yet.
+    const waiting = metrics.schedules?.find((status) => status.name === name && status.resumesAtMs !== undefined);
+    return Math.max(startMs + graceMs, waiting?.staleAtMs ?? 0);
+  };
+  const deadlines = listPendingWork(metrics).flatMap(({ stage, machine, work, sinceMs }) => {
+    if (sinceMs === undefined) return [];
+    const responsible = schedules.filter(
+      (schedule) =>
+        doesWork[work](schedule.config) && (stage === 'pve' ? schedule.nodes.includes(machine) : schedule.includesMachine(stage, machine)),
+    );
+    const atMs = Math.min(...responsible.map((schedule) => findDeadlineMs(schedule, sinceMs)));
+    return Number.isFinite(atMs) ? { stage, machine, work, atMs } : [];
+  });
+  return { ...metrics, deadlines };
+}
+
+function listPendingWork({ nodes, machines = [], updates = [] }: ClusterMetrics): readonly PendingWork[] {
+  return [
+    ...nodes.flatMap(({ node, securitySinceMs, rebootDueSinceMs }): readonly PendingWork[] => [
+      { stage: 'pve', machine: node, work: 'security', sinceMs: securitySinceMs },
+      { stage: 'pve', machine: node, work: 'reboot', sinceMs: rebootDueSinceMs },
+    ]),
+    ...updates
+      .filter(({ stage }) => stage !== 'pve')
+      .map(({ stage, row, lastKnownCounts }): PendingWork => ({
+        stage,
+        machine: row.title,
+        work: 'security',
+        sinceMs: lastKnownCounts?.securitySinceMs,
+      })),
+    ...machines.map(({ stage, machine, updatePendingSinceMs }): PendingWork => ({
+      stage,
+      machine,
+      work: 'update-command',
+      sinceMs: updatePendingSinceMs,
+    })),
+  ];
+}
