@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { decisionsGroup } from './groups/decisions.ts';
 import { disruptionGroup } from './groups/disruption.ts';
 import type { AreaGroup } from './groups/group.ts';
+import { messagesGroup } from './groups/messages.ts';
 import { nodeChecksGroup } from './groups/node-checks.ts';
 import { rollbackGroup } from './groups/rollback.ts';
 import { runControlGroup } from './groups/run-control.ts';
@@ -23,7 +24,14 @@ export interface Area {
   readonly excludesWording: boolean;
 }
 
-export const areaGroups: readonly AreaGroup[] = [decisionsGroup, disruptionGroup, nodeChecksGroup, rollbackGroup, runControlGroup];
+export const areaGroups: readonly AreaGroup[] = [
+  decisionsGroup,
+  disruptionGroup,
+  nodeChecksGroup,
+  rollbackGroup,
+  runControlGroup,
+  messagesGroup,
+];
 
 export function listAreas(): readonly Area[] {
   return areaGroups.flatMap(({ name: group, requiredPercent, sources, extraTests }) =>

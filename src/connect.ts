@@ -24,7 +24,7 @@ import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
-import { listScheduleNames } from './engine/schedules/holding-run.ts';
+import { createOutbox } from './cli/actions/outbox-file.ts';
 import { createInventoryListener } from './inventory/run-listener.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournald } from './logging/journald.ts';
@@ -155,6 +155,7 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
     const sender = createNotifier({
       receivers: loaded.receivers,
       clock,
+      outbox: createOutbox(runtime.ports, loaded.redact, (err) => log.warn({ err }, 'an undelivered message may not be sent again')),
       deliver: (receiver, message) => loaded.deliver(receiver, message, (run) => tryRenderHtmlReport(store, run, loaded.redact)),
       onUndelivered: ({ receiver, message, attempts, why }) => {
         log.warn(
@@ -169,16 +170,7 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
     });
     const alarms = createAlarmLog(store, (err) => log.warn({ err }, 'some receivers of an alarm may not be notified when its run ends'));
     listeners.push(
-      createNotificationListener(
-        sender,
-        clock,
-        loaded.host,
-        runtime.config.web_address,
-        existsSync(webUiEnabledSymlink),
-        alarms,
-        listScheduleNames(runtime.config),
-        runtime.config.schedules,
-      ),
+      createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink), alarms, runtime),
     );
   }
   return combineRunListeners(listeners);

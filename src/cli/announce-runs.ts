@@ -29,12 +29,11 @@ export async function announceNextRuns(session: CliSession): Promise<void> {
   const actions = await session.connectForRecords();
   const statuses = await actions.readSchedules();
   const refusals: CommandRefusedError[] = [];
-  let hasSent = false;
   try {
     for (const schedule of listSchedules(await session.config())) {
       const status = statuses?.find(({ name }) => name === schedule.name);
       try {
-        const result = await announceNextRun(session, actions, schedule, status, () => (hasSent = true));
+        const result = await announceNextRun(session, actions, schedule, status);
         session.print(`${capitalizeSentence(status === undefined ? result : `schedule ${status.name}: ${result}`)}.`);
       } catch (error) {
         if (!(error instanceof CommandRefusedError)) throw error;
@@ -42,7 +41,8 @@ export async function announceNextRuns(session: CliSession): Promise<void> {
       }
     }
   } finally {
-    if (hasSent) await actions.flushListeners();
+    // This command runs every hour, so it also retries the messages that have not arrived.
+    await actions.flushListeners();
   }
   if (refusals[0] !== undefined) throw refusals[0];
 }
@@ -57,7 +57,6 @@ async function announceNextRun(
   actions: CliActions,
   { name, config }: Schedule,
   status: ScheduleStatus | undefined,
-  onSent: () => void,
 ): Promise<string> {
   if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';
   const startsMs = status === undefined ? (await actions.getNextTimerStart())?.startsMs : status.nextRunAtMs;
@@ -103,7 +102,6 @@ async function announceNextRun(
     isNew && triggerRequiresPlanApproval({ kind: 'timer' }, config) ? { approval: await getPlanApprovalStatus(actions, config, plan) } : {};
   const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
   const isSent = await actions.announceRun(name, startsMs, { run, cluster });
-  onSent();
   return isSent ? `${start}; its plan was sent` : `${start}; its plan was not sent, because it says nothing new`;
 }
 

@@ -1,30 +1,33 @@
 /** Builds the notifications that problems have begun, are still open, or have ended. */
-import type { Alarm, NotificationMessage } from '../model/notifications/message.ts';
-import { pluralize } from '../model/text/format.ts';
+import type { Alarm, NotificationFact, NotificationMessage } from '../model/notifications/message.ts';
+import type { AdviceStep } from '../model/text/advice-steps.ts';
+import { formatShortList, pluralize } from '../model/text/format.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatProblemAge } from '../report/status/open-problems.ts';
 import type { Alert, AlertChanges } from './alerts.ts';
-import { addNotificationFact, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
+import { addNotificationFact } from './message-facts.ts';
 
 type Origin = Pick<NotificationMessage, 'cluster' | 'host'>;
 
 /** Chat services limit the number of fields in a message. */
 const maxBriefAlerts = 10;
+const maxCauseLength = 80;
 
 export function buildAlertNotifications(
   { cluster, host }: Origin,
   atMs: number,
-  { begun, ended, reminders }: AlertChanges,
+  { begun, ended, unwatched, reminders }: AlertChanges,
 ): readonly NotificationMessage[] {
-  const build = (prefix: string, all: readonly Alert[], isOpen: boolean): readonly NotificationMessage[] => {
-    // Each reason for a refusal is an alert, and they share their text.
-    const alerts = [...new Map(all.map((alert) => [`${alert.subject}/${alert.label}`, alert])).values()];
+  /** @param describeEnd - Is given if the message is the last about these alerts. */
+  const build = (prefix: string, alerts: readonly Alert[], describeEnd?: (label: string) => string): readonly NotificationMessage[] => {
     const [first, second] = alerts;
     if (first === undefined) return [];
-    const facts = alerts.map((alert): NameValuePair => [
-      alert.subject,
-      isOpen ? `${alert.label}, ${formatProblemAge(alert.sinceMs, atMs)}: ${alert.detail}` : `no longer open: ${alert.label}`,
-    ]);
+    const isOpen = describeEnd === undefined;
+    const facts = alerts.map((alert) =>
+      isOpen ? describeOpenAlert(alert, atMs) : { name: alert.subject, value: describeEnd(alert.label) },
+    );
     const severity = alerts.some(({ alarm }) => alarm.severity === 'error') ? 'error' : 'warning';
+    const outcome = `${prefix}: ${second === undefined ? `${first.subject}, ${first.label}` : pluralize(alerts.length, 'problem')}`;
     return [
       {
         cluster,
@@ -34,14 +37,45 @@ export function buildAlertNotifications(
           ? { kind: 'unhealthy', code: 'node-health' }
           : { kind: 'problems' }),
         severity: isOpen ? severity : 'info',
-        outcome: `${prefix}: ${second === undefined ? `${first.subject}, ${first.label}` : pluralize(alerts.length, 'problem')}`,
+        outcome,
+        ...(second === undefined ? {} : { news: `${outcome} of ${formatSubjects(alerts)}` }),
         text: 'To see all open problems, run: proxroll status',
-        ...buildFullAndBriefNotificationFacts(facts, facts.slice(0, maxBriefAlerts)),
+        facts,
+        ...(facts.length > maxBriefAlerts ? { brief: facts.slice(0, maxBriefAlerts) } : {}),
         followsUp: listAlarms(alerts),
       },
     ];
   };
-  return [...build('resolved', ended, false), ...build('new', begun, true), ...build('still open', reminders, true)];
+  return [
+    ...build('resolved', ended, (label) => `no longer open: ${label}`),
+    ...build('no longer watched', unwatched, (label) => `${label}; it is excluded from patching, so no reminders follow`),
+    ...build('new', begun),
+    ...build('still open', reminders),
+  ];
+}
+
+function describeOpenAlert({ subject, label, sinceMs, detail, steps = [] }: Alert, atMs: number): NotificationFact {
+  const cause = `${label}, ${formatProblemAge(sinceMs, atMs)}${detail === '' ? '' : `: ${detail}`}`;
+  const advice = steps.length === 0 ? '' : `; next: ${steps.map(formatStep).join('; ')}`;
+  return { name: subject, value: toSingleLine(`${cause}${advice}`), steps: [{ text: cause }, ...steps] };
+}
+
+function formatStep({ text, command = '' }: AdviceStep): string {
+  return [text, command].filter((part) => part !== '').join(': ');
+}
+
+function formatSubjects(alerts: readonly Alert[]): string {
+  return formatShortList([...new Set(alerts.map(({ subject }) => subject))]);
+}
+
+/** Builds the headline of a result from the first alert that it begins, or else from those that it ends. */
+export function formatNews(begun: readonly Alert[], ended: readonly Alert[]): string | undefined {
+  const first = begun.find(({ source }) => source === 'machine') ?? begun[0];
+  if (first === undefined) return ended.length === 0 ? undefined : `resolved: ${formatSubjects(ended)}`;
+  // The evidence and the advice are left to the body.
+  const [cause = ''] = first.detail.split(/; |(?<!\d) \(/, 1);
+  const more = begun.length === 1 ? '' : `, and ${begun.length - 1} more`;
+  return `${`${first.subject} ${first.label}`.trim()}: ${toSingleLine(cause, maxCauseLength)}${more}`;
 }
 
 /** Lets the result of a run report the problems that it has ended, also to those who only heard of their beginning. */

@@ -5,8 +5,9 @@
 import { z } from 'zod';
 import { notificationKinds, notificationSeverities } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { isWorsening, type MachineRecord } from '../model/records/machine-record.ts';
-import { listOpenProblems, problemLabels } from '../model/records/open-problems.ts';
+import { isWorsening } from '../model/records/machine-record.ts';
+import { problemLabels, type MachineProblem } from '../model/records/open-problems.ts';
+import type { AdviceStep } from '../model/text/advice-steps.ts';
 
 const alertSchema = z.object({
   /**
@@ -24,54 +25,70 @@ const alertSchema = z.object({
   label: z.string(),
   detail: z.string(),
   sinceMs: z.number(),
+  /** True once the receivers know that the machine is excluded from patching. */
+  isUnwatched: z.literal(true).optional(),
+  /** 0.7.0 did not set this, and used the text of a remark as its key. */
+  hasStableKey: z.literal(true).optional(),
   /** A receiver that accepts such a message also gets the reminders and the end. */
   alarm: z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }),
 });
 
 export const alertStateSchema = z.object({ alerts: z.array(alertSchema).readonly(), remindedAtMs: z.number().optional() });
 
-export type Alert = Readonly<z.infer<typeof alertSchema>>;
+/** The advice is never read from the stored state, because it may be out of date. */
+export type Alert = Readonly<z.infer<typeof alertSchema>> & { readonly steps?: readonly AdviceStep[] };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 
 export interface AlertObservation {
   readonly current: readonly Alert[];
   /** Selects the earlier alerts that would be among the current ones if they still held. */
   readonly covers: (alert: Alert) => boolean;
+  /** Allows the weekly reminder, and says whether the machines have just been inspected. */
+  readonly reminder?: 'reviewed' | 'unreviewed';
 }
 
 export interface AlertChanges {
   readonly begun: readonly Alert[];
   readonly ended: readonly Alert[];
+  /** The problems of machines that have been excluded from patching since the last message. */
+  readonly unwatched: readonly Alert[];
   /** Everything that is open, if the weekly reminder is due. */
   readonly reminders: readonly Alert[];
 }
 
 /** It is an hour short of a week, because runs and refreshes do not end at the same minute each day. */
 const reminderIntervalMs = 167 * 3_600_000;
+/** A reminder waits this long for the daily refresh, which may find a machine repaired. */
+const reviewWaitMs = 25 * 3_600_000;
 
 export function compareAlerts(
   before: AlertState,
-  { current, covers }: AlertObservation,
+  { current, covers, reminder }: AlertObservation,
   nowMs: number,
 ): AlertChanges & { readonly state: AlertState } {
   const known = new Map(before.alerts.map((alert) => [getAlertId(alert), alert]));
   const seen = new Map(current.map((alert) => [getAlertId(alert), alert]));
   const unseen = before.alerts.filter((alert) => !seen.has(getAlertId(alert)));
-  const begun = [...seen].flatMap(([id, alert]) => (known.has(id) ? [] : alert));
+  const begun = [...seen].flatMap(([id, alert]) => (known.has(id) || !isWatched(alert) || hasLegacyRemark(before, alert) ? [] : alert));
   const alerts = [
     ...unseen.filter((alert) => !covers(alert)),
     ...[...seen].map(([id, alert]) => ({ ...alert, sinceMs: known.get(id)?.sinceMs ?? alert.sinceMs })),
   ];
-  const lasting = alerts.filter(isLasting);
+  const lasting = alerts.filter(isLasting).filter(isWatched);
+  const waitMs = reminder === 'unreviewed' && lasting.some(({ source }) => source === 'machine') ? reviewWaitMs : 0;
   const lastMs = lasting.some((alert) => known.has(getAlertId(alert))) ? (before.remindedAtMs ?? nowMs) : nowMs;
   // A reminder far in the future comes from a wrong clock, and must not suppress the next one.
-  const isDue = Math.abs(nowMs - lastMs) >= reminderIntervalMs;
+  const isDue = reminder !== undefined && Math.abs(nowMs - lastMs) >= reminderIntervalMs + waitMs;
   // A problem that has only turned into another one is not resolved.
   const isReplaced = ({ source, subject }: Alert): boolean =>
     (source === 'machine' ? begun : current).some((other) => other.source === source && other.subject === subject);
+  const excluded = new Set(current.flatMap((alert) => (isWatched(alert) ? [] : alert.subject)));
   return {
     begun,
-    ended: unseen.filter((alert) => covers(alert) && isLasting(alert) && !isReplaced(alert)),
+    ended: unseen.filter(
+      (alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject),
+    ),
+    unwatched: [...seen].flatMap(([id, alert]) => (isWatched(alert) || known.get(id)?.isUnwatched === true ? [] : alert)),
     reminders: isDue ? lasting : [],
     state: lasting.length === 0 ? { alerts } : { alerts, remindedAtMs: isDue ? nowMs : lastMs },
   };
@@ -81,25 +98,33 @@ function getAlertId({ source, schedule = '', key }: Alert): string {
   return `${source}/${schedule}/${key}`;
 }
 
+function isWatched({ isUnwatched }: Alert): boolean {
+  return isUnwatched !== true;
+}
+
+/** Migrates the remarks of 0.7.0, which have no field for their machine. The next result or notice of their schedule replaces them. */
+function hasLegacyRemark({ alerts }: AlertState, { source, schedule, subject, hasStableKey }: Alert): boolean {
+  if (hasStableKey !== true) return false;
+  const legacy = alerts.filter((old) => old.source === source && old.hasStableKey !== true && old.schedule === (schedule ?? old.schedule));
+  return legacy.some(({ key }) => (source === 'notice' ? key.includes(': ') : key.startsWith(`${subject}: `)));
+}
+
 function isLasting({ source }: Alert): boolean {
   return source !== 'result' && source !== 'notice';
 }
 
 /** The possible damage of a failed upgrade becomes an alert of its own only once somebody has seen it. */
-export function listMachineAlerts(records: readonly MachineRecord[]): readonly Alert[] {
-  return listOpenProblems(records)
+export function listMachineAlerts(problems: readonly MachineProblem[]): readonly Alert[] {
+  return problems
     .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
-    .map(({ machine, vmid, kind, summary, evidence, remedy, sinceMs, run }): Alert => ({
+    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched }): Alert => ({
       source: 'machine',
-      ...omitUndefined({ run }),
+      ...omitUndefined({ run, isUnwatched }),
       subject: machine,
       key: `${vmid ?? machine}/${kind}`,
       label: problemLabels[kind],
-      detail: [
-        summary,
-        ...(evidence === undefined || summary.includes(evidence) ? [] : [`now: ${evidence}`]),
-        ...(remedy === undefined ? [] : [`next: ${remedy}`]),
-      ].join('; '),
+      detail: [summary, ...(evidence === undefined || summary.includes(evidence) ? [] : [`now: ${evidence}`])].join('; '),
+      steps,
       sinceMs,
       alarm: {
         kind: isWorsening(kind) ? 'unhealthy' : 'finished',

@@ -1,17 +1,21 @@
 /**
- * Queues notifications and delivers them in the background, so that a slow receiver never delays the run. Failed deliveries are retried;
- * a message that still cannot be delivered is reported once and dropped.
+ * Queues notifications and delivers them in the background, so that a slow receiver never delays the run. Failed deliveries are retried
+ * for a few minutes. A message stays in the outbox until it has arrived, and each later process tries it once more, ahead of its own.
  */
+import { createHash } from 'node:crypto';
 import type { NotificationMessage } from '../model/notifications/message.ts';
-import { receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
+import { chooseHeadline, receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
 import { finishesWithinTimeout, type Clock } from '../ports/clock.ts';
+import { isUnclaimed, markAsDelayed, pruneOutbox, type Outbox, type OutboxEntry } from './outbox.ts';
 
 export interface Notifier {
-  /** Queues a message for every receiver that subscribes to it. This method returns immediately and never throws. */
-  notify(message: NotificationMessage): void;
-  /** Waits up to `timeoutMs` until all queued messages are delivered or dropped. Delivery continues after a timeout. */
+  /** Queues a message for every receiver that subscribes to it, and returns whether there is one. It neither waits nor throws. */
+  notify(message: NotificationMessage): boolean;
+  /** Queues what earlier processes could not deliver. */
+  resend(): void;
+  /** Waits up to `timeoutMs` until all queued messages are delivered or have failed. Delivery continues after a timeout. */
   flush(timeoutMs: number): Promise<void>;
-  /** Waits up to `timeoutMs` until all queued messages are delivered or dropped. After a timeout, the rest are reported as undelivered. */
+  /** Waits up to `timeoutMs` until all queued messages are delivered or have failed. After a timeout, the rest are reported as undelivered. */
   close(timeoutMs: number): Promise<void>;
 }
 
@@ -27,6 +31,8 @@ export interface UndeliveredNotification {
 export interface NotifierOptions {
   readonly receivers: readonly NotificationReceiver[];
   readonly clock: Clock;
+  /** Without it, a message does not outlive this process. */
+  readonly outbox?: Outbox;
   /** Makes a single delivery attempt. */
   readonly deliver: (receiver: NotificationReceiver, message: NotificationMessage) => Promise<DeliveryResult>;
   readonly onUndelivered: (notification: UndeliveredNotification) => void;
@@ -37,34 +43,73 @@ const retryDelaysMs = [5_000, 30_000, 120_000] as const;
 const maxRetryDelayMs = 300_000;
 /** Messages are sent to each receiver in order. The queue is bounded so that a receiver that stays down cannot fill the memory. */
 const maxQueueLength = 50;
+const outboxTimeoutMs = 5_000;
 
-export function createNotifier({ receivers, clock, deliver, onUndelivered: onLost }: NotifierOptions): Notifier {
+interface QueuedMessage {
+  readonly id: string;
+  readonly message: NotificationMessage;
+  readonly retryDelaysMs: readonly number[];
+}
+
+export function createNotifier({ receivers, clock, outbox, deliver, onUndelivered }: NotifierOptions): Notifier {
   const shutdown = new AbortController();
   const queues = receivers.map((receiver) => ({
     receiver,
-    waiting: [] as NotificationMessage[],
-    current: undefined as NotificationMessage | undefined,
+    waiting: [] as QueuedMessage[],
+    current: undefined as QueuedMessage | undefined,
     work: undefined as Promise<void> | undefined,
   }));
-
   type Queue = (typeof queues)[number];
+  /** Changes of the outbox are made in order. A delivery does not wait for them. */
+  let stored: Promise<unknown> = Promise.resolve();
+  let backlog: Promise<void> | undefined;
+
+  function updateOutbox(change: Parameters<Outbox['update']>[0]): void {
+    stored = stored.then(() => outbox?.update((entries) => pruneOutbox(change(entries), clock.now())));
+  }
+
+  function releaseClaims(ids: readonly string[]): void {
+    updateOutbox((entries) => entries.map((entry) => (ids.includes(entry.id) ? { ...entry, claimedAtMs: undefined } : entry)));
+  }
+
+  function resend(): void {
+    if (outbox !== undefined && backlog === undefined) stored = backlog = queueBacklog(outbox);
+  }
+
+  async function queueBacklog(source: Outbox): Promise<void> {
+    let claimed: readonly OutboxEntry[] = [];
+    const claim = (all: readonly OutboxEntry[]): readonly OutboxEntry[] => {
+      const entries = pruneOutbox(all, clock.now());
+      claimed = entries.filter((entry) => isUnclaimed(entry, clock.now()) && receivers.some(({ name }) => name === entry.receiver));
+      return entries.map((entry) => (claimed.includes(entry) ? { ...entry, claimedAtMs: clock.now() } : entry));
+    };
+    // If the outbox cannot be written, its messages would arrive again every hour.
+    if (!(await source.hasEntries()) || !(await source.update(claim)) || shutdown.signal.aborted) return;
+    for (const queue of queues) {
+      const own = claimed.filter(({ receiver }) => receiver === queue.receiver.name);
+      queue.waiting.unshift(...own.map(({ id, message }) => ({ id, message: markAsDelayed(message), retryDelaysMs: [] })));
+      queue.work ??= processQueue(queue);
+    }
+  }
 
   async function processQueue(queue: Queue): Promise<void> {
-    for (let message = queue.waiting.shift(); message !== undefined; message = queue.waiting.shift()) {
-      queue.current = message;
-      await deliverWithRetries(queue, message);
-      queue.current = undefined;
-    }
+    if (backlog !== undefined) await finishesWithinTimeout(clock, outboxTimeoutMs, backlog);
+    while ((queue.current = queue.waiting.shift()) !== undefined) await deliverWithRetries(queue.receiver, queue.current);
     queue.work = undefined;
   }
 
-  async function deliverWithRetries({ receiver }: Queue, message: NotificationMessage): Promise<void> {
+  async function deliverWithRetries(receiver: NotificationReceiver, queued: QueuedMessage): Promise<void> {
+    const { id, message } = queued;
     for (let attempts = 1; ; attempts++) {
       const delivery = await attempt(receiver, message);
+      if (delivery.kind === 'delivered') return updateOutbox((entries) => entries.filter((entry) => entry.id !== id));
       // After an abort, `close` has already reported the message as undelivered.
-      if (delivery.kind === 'delivered' || shutdown.signal.aborted) return;
-      const delayMs = retryDelaysMs[attempts - 1];
-      if (delivery.kind === 'refused' || delayMs === undefined) return onLost({ receiver, message, attempts, why: delivery.why });
+      if (shutdown.signal.aborted) return;
+      const delayMs = queued.retryDelaysMs[attempts - 1];
+      if (delivery.kind === 'refused' || delayMs === undefined) {
+        releaseClaims([id]);
+        return onUndelivered({ receiver, message, attempts, why: delivery.why });
+      }
       await clock.sleep(Math.min(maxRetryDelayMs, Math.max(delayMs, delivery.afterMs ?? 0)), shutdown.signal);
       if (shutdown.signal.aborted) return;
     }
@@ -79,29 +124,44 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
     }
   }
 
-  function waitForQueues(timeoutMs: number): Promise<boolean> {
-    return finishesWithinTimeout(clock, timeoutMs, Promise.all(queues.flatMap(({ work }) => work ?? [])));
+  function enqueue(queue: Queue, message: NotificationMessage): void {
+    const { receiver } = queue;
+    const id = createHash('sha256')
+      .update(JSON.stringify([receiver.name, message]))
+      .digest('hex')
+      .slice(0, 16);
+    resend();
+    updateOutbox((entries) => [...entries, { id, receiver: receiver.name, claimedAtMs: clock.now(), message }]);
+    if (queue.waiting.length >= maxQueueLength)
+      return onUndelivered({ receiver, message, why: `${maxQueueLength} messages are already queued for this receiver` });
+    queue.waiting.push({ id, message, retryDelaysMs });
+    queue.work ??= processQueue(queue);
+  }
+
+  async function waitForQueues(): Promise<void> {
+    await backlog;
+    await Promise.all(queues.flatMap(({ work }) => work ?? []));
+    await stored;
   }
 
   return {
     notify(message) {
-      for (const queue of queues.filter(({ receiver }) => receiverAcceptsMessage(receiver, message))) {
-        if (queue.waiting.length >= maxQueueLength) {
-          onLost({ receiver: queue.receiver, message, why: `${maxQueueLength} messages are already queued for this receiver` });
-          continue;
-        }
-        queue.waiting.push(message);
-        queue.work ??= processQueue(queue);
-      }
+      const subscribed = queues.filter(({ receiver }) => receiverAcceptsMessage(receiver, message));
+      for (const queue of subscribed) enqueue(queue, chooseHeadline(queue.receiver, message));
+      return subscribed.length > 0;
     },
-    flush: async (timeoutMs) => void (await waitForQueues(timeoutMs)),
+    resend,
+    flush: async (timeoutMs) => void (await finishesWithinTimeout(clock, timeoutMs, waitForQueues())),
     async close(timeoutMs) {
-      if (await waitForQueues(timeoutMs)) return;
+      if (await finishesWithinTimeout(clock, timeoutMs, waitForQueues())) return;
       // Aborting ends the retry delays immediately. An attempt that is in progress ends with its own timeout.
       shutdown.abort();
-      for (const { receiver, current, waiting } of queues)
-        for (const message of [...(current === undefined ? [] : [current]), ...waiting.splice(0)])
-          onLost({ receiver, message, why: 'delivery timed out' });
+      const rest = queues.flatMap(({ receiver, current, waiting }) =>
+        [...(current === undefined ? [] : [current]), ...waiting.splice(0)].map((queued) => ({ receiver, ...queued })),
+      );
+      for (const { receiver, message } of rest) onUndelivered({ receiver, message, why: 'delivery timed out' });
+      releaseClaims(rest.map(({ id }) => id));
+      await finishesWithinTimeout(clock, outboxTimeoutMs, stored);
     },
   };
 }

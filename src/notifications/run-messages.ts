@@ -4,7 +4,7 @@ import type { JournalEntry } from '../model/run/event.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { listPostRunGuestNotices, type PostRunGuestCheck } from '../model/guests/final-guest-state.ts';
 import { describeTemporaryChange } from '../model/run/temporary-change.ts';
-import type { Alarm, NotificationMessage } from '../model/notifications/message.ts';
+import type { Alarm, NotificationFact, NotificationMessage } from '../model/notifications/message.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
 import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode } from '../model/run/pause.ts';
 import { formatCephDaemons } from '../model/cluster/ceph.ts';
@@ -47,7 +47,8 @@ import { formatRollbackTarget } from '../model/run/rollback.ts';
 import { getRunOutcome, hasRunFailures } from '../engine/journal/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { formatScheduleOption } from '../model/run/run-schedule.ts';
-import { omitExpectedWork } from '../engine/journal/unpatched-machines.ts';
+import { listRemarks } from './remarks.ts';
+import { parseAdviceSteps } from '../model/text/advice-steps.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
@@ -99,11 +100,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       return {
         ...getNotificationRunFields(state, at),
         kind: 'finished',
-        severity: hasFailed
-          ? 'error'
-          : omitExpectedWork(event.left, state).length === 0 && state.warnings.length === 0
-            ? 'info'
-            : 'warning',
+        severity: hasFailed ? 'error' : listRemarks(state).length === 0 ? 'info' : 'warning',
         outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
         text: [
           state.drainedAtMs === undefined
@@ -212,15 +209,14 @@ export function buildRunBlockedNotification(
     outcome: `not started: ${blockers[0]?.headline ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
     text: `Nothing was changed. To see all problems, run: ${origin.schedule === undefined ? 'proxroll check' : `proxroll check --schedule ${origin.schedule}`}`,
     code: blockers[0]?.check ?? '3',
-    facts: toNotificationFacts(
-      ...blockers
-        .slice(0, 12)
-        .map(({ subject, headline, evidence, advice }): NameValuePair => [
-          subject,
-          [headline, evidence, advice].filter((part) => part !== '').join('; '),
-        ]),
-    ),
+    facts: blockers.slice(0, 12).flatMap(toBlockerFacts),
   };
+}
+
+function toBlockerFacts({ subject, headline, evidence, advice }: Finding): readonly NotificationFact[] {
+  const join = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');
+  const steps = [{ text: join(headline, evidence) }, ...parseAdviceSteps(advice)];
+  return toNotificationFacts([subject, join(headline, evidence, advice)]).map((fact) => ({ ...fact, steps }));
 }
 
 export function buildMissedStartNotification(

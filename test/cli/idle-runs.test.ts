@@ -15,7 +15,7 @@ async function createSite(config = '', patch = '{ type:ct: true }') {
   const program = await SimulatedProgram.make({
     world: { name: 'home', nodes: { pve1: {} }, guests },
     ownNode: 'pve1',
-    config: `schedule: daily 03:00\nreceivers: { us: { kind: mail, to: [root] } }\nguests.patch: ${patch}\n${config}`,
+    config: `schedule: daily 03:00\nreceivers: { us: { kind: mail, to: [root], about: [started, finished] } }\nguests.patch: ${patch}\n${config}`,
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
   });
   program.startedByTimer = true;
@@ -52,7 +52,7 @@ test('reports a lasting fault once a week, and a new, ended or returning one at 
   for (let night = 0; night < 8; night++) counts.push((await runNight()).length);
   assert.deepEqual(counts, [1, 0, 0, 0, 0, 0, 0, 1]);
   rename(111, 'docs');
-  assert.match((await runNight()).join(), /ct 110 \(store\) and ct 111 \(docs\) skipped/);
+  assert.match((await runNight()).join(), /^ct 111 \(docs\) not patched: /);
   rename(111, 'wiki');
   assert.deepEqual(await runNight(), ['resolved: ct 111 (docs), not patched']);
   rename(111, 'docs');

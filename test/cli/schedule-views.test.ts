@@ -114,11 +114,7 @@ test('a nightly schedule of the guests does not hide that the schedule of the no
     [await fireTimer('2026-03-02T03:00'), await fireTimer('2026-03-03T05:00'), await fireTimer('2026-03-05T03:00')],
     [0, 3, 0],
   );
-  assert.deepEqual(takeSubjects(), [
-    'started: 1 guest (pve1, nightly)',
-    '1 guest patched (pve1, nightly)',
-    'not started: no plan is approved for schedule nodes (pve1, nodes)',
-  ]);
+  assert.deepEqual(takeSubjects(), ['not started: no plan is approved for schedule nodes (pve1, nodes)']);
   const status = await type('status');
   assert.match(
     status,

@@ -45,7 +45,7 @@ import { createFakePageLogin } from './page-login.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { createAlarmLog } from '../../src/cli/actions/alarm-log.ts';
-import { listScheduleNames } from '../../src/engine/schedules/holding-run.ts';
+import { createOutbox } from '../../src/cli/actions/outbox-file.ts';
 import { runValidatedCli } from './json-validation.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';
@@ -76,8 +76,9 @@ export interface CommandOutput {
   readonly err: string;
 }
 
+/** It discards each mail, because every later process would send a refused one again. */
 const noMail: Mailer = {
-  send: () => Promise.reject(new Error('there is no mail in this test')),
+  send: () => Promise.resolve(),
   probe: () => Promise.reject(new Error('there is no mail in this test')),
 };
 
@@ -333,6 +334,7 @@ export class SimulatedProgram {
       const notifies = createNotifier({
         receivers,
         clock,
+        outbox: createOutbox(ports, redact, (err) => log.warn({ err }, 'no outbox')),
         deliver: (receiver, message) => {
           this.onTold(receiver.name, message);
           return deliver(receiver, message, (run) => tryRenderHtmlReport(ports.store, run, redact));
@@ -355,16 +357,7 @@ export class SimulatedProgram {
         listener: combineRunListeners([
           { ...combineRunListeners([]), onEvent: ({ event }) => this.onRunEvent(event) },
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
-          createNotificationListener(
-            notifies,
-            clock,
-            host,
-            site.config.web_address,
-            false,
-            alarms,
-            listScheduleNames(config),
-            config.schedules,
-          ),
+          createNotificationListener(notifies, clock, host, site.config.web_address, false, alarms, site),
         ]),
         hasTextfileFolder: true,
         writeTextfile: (text) => write(text).then(() => 'proxroll.prom'),

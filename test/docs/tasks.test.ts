@@ -82,7 +82,6 @@ testTask('Patch every week, with messages on your phone', {
     assert.deepEqual(listTitles(), [
       'test message (pve1)',
       'planned for Sun 05:00: 2 nodes, 2 guests and 1 external machine (shop)',
-      'started: 2 nodes, 2 guests and 1 external machine (shop)',
       'pve2 is about to reboot (shop)',
       'pve1 is about to reboot (shop)',
       '2 nodes, 2 guests and 1 external machine patched (shop)',
@@ -99,7 +98,7 @@ testTask('Patch every week, with messages on your phone', {
       program.startedByTimer = false;
       await reader.type('proxroll resume');
       assert.equal(reader.world.node('pve2').runningKernel, newKernel);
-      assert.deepEqual(listTitles().slice(3), [
+      assert.deepEqual(listTitles().slice(2), [
         'pve2 is about to reboot (shop)',
         'paused: pve2 is back, but its kernel has logged new errors (shop)',
         '1 node, 2 guests and 1 external machine patched (shop)',
@@ -217,7 +216,7 @@ testTask('Patch containers nightly, and nodes by hand', {
     const reader = start({ due: ['pve2'] });
     const passNight = await setUpNightlyRun(reader);
     const { world } = reader;
-    assert.deepEqual(await passNight(), { exit: 0, sent: ['2 guests patched (only type:ct)'] });
+    assert.deepEqual(await passNight(), { exit: 0, sent: [] });
     assert.deepEqual([countPendingIn(world, 110, 111), world.node('pve2').runningKernel], [[0, 0], oldKernel]);
     assert.deepEqual(await passNight(), { exit: 0, sent: [] });
     const [, status = ''] = await reader.follow(3);

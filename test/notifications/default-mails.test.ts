@@ -55,6 +55,6 @@ test('links to the report in both parts of the mail if the web UI is on', () => 
 
 test('gives the command that prints the report if the web UI is off', () => {
   const { text } = buildMail(false);
-  assert.match(text, /^report: on pve1: proxroll report 20260301-0400-3fa9$/m);
+  assert.match(text, /^report: on pve1:\n {4}proxroll report 20260301-0400-3fa9$/m);
   assert.doesNotMatch(text, /:8016/);
 });

@@ -240,12 +240,13 @@ test('starts a mail subject with the outcome, names the cluster, and keeps HTML 
   );
   assert.equal(letter.subject, 'paused: pve2 has not rejoined the cluster (homelab) [proxroll]');
   assert.equal(letter.from, 'proxroll <root@pve1>');
-  assert.match(letter.html, /odd &lt;b&gt;<\/th><td[^>]*>a &amp; &quot;b&quot;</);
+  assert.match(letter.html, /odd &lt;b&gt;<\/b><div>a &amp; &quot;b&quot;</);
   // Nothing is loaded from elsewhere, and nothing runs.
   assert.doesNotMatch(letter.html, /<script|<img|<link|url\(|href=/);
+  const toWords = (text: string): string => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/[\s;,]+/g, ' ');
   for (const { value } of message.facts) {
-    assert.ok(letter.text.includes(value), value);
-    assert.ok(letter.html.includes(value), value);
+    assert.ok(toWords(letter.text).includes(toWords(value)), value);
+    assert.ok(toWords(letter.html).includes(toWords(value)), value);
   }
 });
 

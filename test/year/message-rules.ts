@@ -33,6 +33,17 @@ export function listNoise(seen: Observations): readonly Occurrence[] {
   return noise;
 }
 
+/** Lists the timer's starts, and the plain notices and results of the nightly schedule, apart from its notice before the first run. */
+export function listRoutineMessages({ messages, starts }: Observations): readonly Occurrence[] {
+  const isRoutine = ({ kind, severity, schedule, run, subject, atMs }: ReceivedMessage): boolean => {
+    if (starts.some((start) => start.run === run && start.isByPerson)) return false;
+    if (kind === 'started') return true;
+    if (schedule !== 'nightly' || severity !== 'info') return false;
+    return kind === 'planned' ? starts.some((start) => start.atMs < atMs) : kind === 'finished' && !subject.startsWith('resolved');
+  };
+  return messages.filter(isRoutine).map(({ atMs, kind, subject }) => ({ atMs, text: `${kind}: ${subject}` }));
+}
+
 /**
  * A condition justifies two messages: the first that names its machine, and the first after its end that calls it resolved. An obstacle
  * also justifies one notice that it will cost another schedule its start.

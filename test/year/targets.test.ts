@@ -51,6 +51,19 @@ test('allows no failed or skipped backup of the owner', async () => {
   assert.deepEqual(misses, ['backups of the owner that failed or were skipped: day 1, Fri Mar 27 03:01: ct 110']);
 });
 
+test('allows neither a start nor a plain nightly success, even if the run changes something', async () => {
+  const misses = await listMisses(({ changingRuns, messages }) => {
+    const plain = { severity: 'info', schedule: 'nightly' } as const;
+    changingRuns.add('run-1');
+    messages.push(buildMessage(1, 'begun', { kind: 'started' }), buildMessage(1, 'patched', plain));
+    messages.push(buildMessage(1, 'resolved: ct 110', plain), buildMessage(1, 'all patched', { ...plain, schedule: 'monthly' }));
+  });
+  assert.deepEqual(misses, [
+    'messages that only report a start or a routine night: day 1, Fri Mar 27 03:10: started: begun',
+    'messages that only report a start or a routine night: day 1, Fri Mar 27 03:10: finished: patched',
+  ]);
+});
+
 test('does not let silence pass while a problem lasts', async () => {
   const misses = await listMisses(({ conditions, messages }) => {
     conditions.push(buildCondition('failure', 4, 20));

@@ -1,6 +1,6 @@
 /** Turns the observations of a year into figures, each with its target and the evidence of a miss. */
 import { dayMs, formatLocalTime, getDayNumber } from './local-time.ts';
-import { listNoise, listPromisedStarts, listUnreportedProblems } from './message-rules.ts';
+import { listNoise, listPromisedStarts, listRoutineMessages, listUnreportedProblems } from './message-rules.ts';
 import { holdsAt, type Observations, type Occurrence, type Sample } from './observations.ts';
 import { isStartAllowed } from './schedules.ts';
 
@@ -22,6 +22,7 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
   return [
     forbid('needless actions by a person', needlessActions),
     forbid('messages with no change and nothing new', listNoise(seen)),
+    forbid('messages that only report a start or a routine night', listRoutineMessages(seen)),
     limitWorst('days that a guest lacks a security fix', seen.guestFixDays, 3),
     limitWorst("days that an HA container's fix waits for a restart", seen.haContainerRestartDays, 3),
     limitWorst('snapshots and backups of ours for one guest', seen.copies, 2),

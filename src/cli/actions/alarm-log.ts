@@ -15,15 +15,21 @@ import {
 } from '../../notifications/alerts.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { withStoreLock } from '../../engine/store-lock.ts';
-import type { MachineRecord } from '../../model/records/machine-record.ts';
+import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { Clock } from '../../ports/clock.ts';
+
+export interface MachineConditions {
+  readonly problems: readonly MachineProblem[];
+  /** The guests whose last turn has ended with a rollback. */
+  readonly rolledBack: readonly string[];
+}
 
 /** No method rejects, because a notification must not make a run fail. */
 export interface AlarmLog {
   add(run: string, alarm: Alarm): Promise<void>;
   read(run: string): Promise<readonly Alarm[]>;
-  readRecords(): Promise<readonly MachineRecord[]>;
-  /** Stores these alerts and those of the machines as reported, and returns what has changed. If that fails, every alert is new. */
+  readMachines(): Promise<MachineConditions>;
+  /** Stores these alerts and those of the machines as known, and returns what has changed. If that fails, every alert is new. */
   claimAlerts(observation: AlertObservation, clock: Clock): Promise<AlertChanges>;
 }
 
@@ -35,7 +41,15 @@ function getPath(run: string): string {
   return `runs/${run}/alarms.json`;
 }
 
-export function createAlarmLog(store: StateStore, onError: (error: unknown) => void): AlarmLog {
+async function readMachineConditions(store: StateStore): Promise<MachineConditions> {
+  const records = await readMachineRecords(store);
+  return {
+    problems: listOpenProblems(records),
+    rolledBack: records.flatMap(({ title, lastTurn }) => (lastTurn?.result === 'rolled-back' ? title : [])),
+  };
+}
+
+export function createAlarmLog(store: StateStore, onError: (error: unknown) => void, readMachines = readMachineConditions): AlarmLog {
   const read = async (run: string): Promise<readonly Alarm[]> => (await readJsonFile(store, getPath(run), alarmsSchema)) ?? [];
   const add = async (run: string, { kind, severity }: Alarm): Promise<void> => {
     const known = await read(run);
@@ -49,20 +63,21 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
         onError(error);
         return [];
       }),
-    readRecords: () =>
-      readMachineRecords(store).catch((error: unknown) => {
+    readMachines: () =>
+      readMachines(store).catch((error: unknown) => {
         onError(error);
-        return [];
+        return { problems: [], rolledBack: [] };
       }),
-    claimAlerts: async ({ current, covers }, clock) => {
-      let changes: AlertChanges = { begun: current, ended: [], reminders: [] };
+    claimAlerts: async (observation, clock) => {
+      const { current, covers } = observation;
+      let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
       const claim = async (): Promise<void> => {
-        const all = [...current, ...listMachineAlerts(await readMachineRecords(store))];
-        changes = { ...changes, begun: all };
+        const all = [...current, ...listMachineAlerts((await readMachines(store)).problems)];
+        changes = { ...changes, begun: all.filter(({ isUnwatched }) => isUnwatched !== true) };
         const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
         const { state, ...found } = compareAlerts(
           before,
-          { current: all, covers: (alert) => alert.source === 'machine' || covers(alert) },
+          { ...observation, current: all, covers: (alert) => alert.source === 'machine' || covers(alert) },
           clock.now(),
         );
         changes = found;

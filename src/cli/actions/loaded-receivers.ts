@@ -59,7 +59,7 @@ export function createNotificationReceiverSet(
 }
 
 /** Removes all configured secrets from a message, so that one receiver's secret is never sent to another receiver. */
-function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
+export function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
   const { outcome, text, facts, brief } = message;
   const briefField = brief === undefined ? {} : { brief: redactDeep(brief, redact) };
   return { ...message, outcome: redact(outcome), text: redact(text), facts: redactDeep(facts, redact), ...briefField };

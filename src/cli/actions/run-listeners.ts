@@ -5,8 +5,8 @@ import type { Alarm, NotificationMessage } from '../../model/notifications/messa
 import { getClusterName, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
-import { describePausedRun } from '../../engine/schedules/holding-run.ts';
-import { canSchedulePass, type ScheduleScope } from '../../engine/schedules/passing.ts';
+import { describePausedRun, listScheduleNames } from '../../engine/schedules/holding-run.ts';
+import { canSchedulePass } from '../../engine/schedules/passing.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp } from '../../model/run/schedule-status.ts';
 import {
@@ -29,6 +29,10 @@ import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
 import type { AlarmLog } from './alarm-log.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { createNewsFilter, listBlockerKeys } from './news-filter.ts';
+import { recheckAlert } from './recheck-reminders.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { findSchedule } from '../../config/schedules.ts';
+import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -45,8 +49,7 @@ const guestStartDelayMs = 9 * 60_000;
  * @param webAddress The `web_address` setting.
  * @param hasPage True if the web UI is enabled.
  * @param alarms Decides, together with the journal, who else is notified of a run's end.
- * @param schedules The names of all schedules, if the configuration has named ones.
- * @param scopes What the named schedules patch.
+ * @param runtime Supplies the schedules, and checks a cause again before its reminder.
  */
 export function createNotificationListener(
   { notify: send, ...notifier }: Notifier,
@@ -55,17 +58,18 @@ export function createNotificationListener(
   webAddress: string,
   hasPage: boolean,
   alarms: AlarmLog,
-  schedules: readonly string[] = [],
-  scopes: Readonly<Record<string, ScheduleScope>> = {},
+  runtime?: Runtime,
 ): RunListener {
+  const schedules = runtime === undefined ? [] : listScheduleNames(runtime.config);
+  const scopes = runtime?.config.schedules ?? {};
   let baseUrl = webAddress === 'auto' ? undefined : webAddress;
   let origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'schedule'> = { cluster: '', host };
   let pause: { readonly entry: JournalEntry; state: RunState; readonly sent: AbortController } | undefined;
   let latest: RunState | undefined;
   let begunHere: string | undefined;
   let pending = Promise.resolve();
-  const notify = (message: NotificationMessage | undefined) =>
-    message === undefined ? undefined : send(addNotificationLinks(message, baseUrl, hasPage));
+  const sendWithLinks = (message: NotificationMessage): boolean => send(addNotificationLinks(message, baseUrl, hasPage));
+  const notify = (message: NotificationMessage | undefined): void => void (message && sendWithLinks(message));
   const notifyPause = () => {
     if (pause === undefined || pause.sent.signal.aborted) return;
     pause.sent.abort();
@@ -88,20 +92,27 @@ export function createNotificationListener(
     if (state.run === begunHere) sendAfter([]);
     else pending = pending.then(() => alarms.read(state.run)).then(sendAfter);
   };
-  const news = createNewsFilter(alarms, clock, schedules);
+  const news = createNewsFilter({
+    alarms,
+    clock,
+    schedules,
+    runsMoreThanWeekly: (name) => startsMoreThanWeekly((runtime && findSchedule(runtime.config, name))?.times ?? []),
+    asksForNotices: (name) => scopes[name]?.announce_runs === true,
+    recheck: async (alert, keys) => runtime && recheckAlert(runtime, alert, keys),
+  });
   const notifyNews = (select: () => Promise<readonly NotificationMessage[]>): void => {
     pending = pending.then(async () => (await select()).forEach(notify));
   };
-  const notifyResult = (message: NotificationMessage, left: readonly string[], state: RunState): void => {
+  const notifyResult = (message: NotificationMessage, state: RunState): void => {
     if (state.trigger !== 'timer' || state.phase !== 'finished') {
       notifyEnd(message, state);
-      return notifyNews(() => news.filterResult(message, left, state, 'sent'));
+      return notifyNews(() => news.filterResult(message, state, 'sent'));
     }
     notifyNews(async () => {
       const followsUp = [...listJournaledAlarms(state), ...(await alarms.read(state.run))];
       const result = withOutcomes(followsUp.length === 0 ? message : { ...message, followsUp }, state) ?? message;
       // After an earlier process, somebody may be waiting for the end of the run.
-      return news.filterResult(result, left, state, state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due');
+      return news.filterResult(result, state, state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due');
     });
   };
   const recordAlarm = (message: NotificationMessage, { run }: RunState): void => {
@@ -121,8 +132,7 @@ export function createNotificationListener(
         // A pause that a cancellation has overtaken must not be the last thing that its receivers hear.
         notifyPause();
         const message = buildJournalEventNotification(entry, state);
-        const { event } = entry;
-        return message && notifyResult(message, event.type === 'run.finished' ? event.left : [], state);
+        return message && notifyResult(message, state);
       }
       if (pause !== undefined) pause.state = state;
       if (entry.event.type !== 'run.paused') {
@@ -151,10 +161,9 @@ export function createNotificationListener(
     onUpcomingRun: (run, clusterState, onOmitted) => {
       onClusterState(clusterState);
       const message = buildUpcomingRunNotification(origin, clock.now(), run);
-      notifyNews(async () => {
-        const due = await news.filterNotice(message, run);
-        if (!due.includes(message)) onOmitted?.();
-        return due;
+      pending = pending.then(async () => {
+        const sent = (await news.filterNotice(message, run)).filter((due) => sendWithLinks(due) || due.isRoutine !== true);
+        if (!sent.some(({ kind }) => kind === 'planned')) onOmitted?.();
       });
     },
     onOperatorNeeded: (state, occasion, heldUp = []) => {
@@ -199,6 +208,7 @@ export function createNotificationListener(
       notify(buildRunFailedNotification({ ...origin, ...omitUndefined({ schedule }) }, clock.now(), why, 'killed')),
     waitForPending: () => pending.then(() => notifier.flush(flushTimeoutMs)),
     flush: (isUrgent) => {
+      if (!isUrgent) notifier.resend();
       // The refresh after a run may have seen a repair, or damage that the run did not look for.
       if (!isUrgent && latest?.phase === 'finished')
         notifyNews(async () => (await news.listProblemMessages(origin)).map((message) => ({ ...origin, ...message })));

@@ -103,6 +103,7 @@ export const warnings = list(
     atMs: [number, 'When the warning was given.'],
     stays: [optional(text), 'Why the guest was not moved.', { as: 'notMovedReason' }],
     precondition: [optional(text), 'What to do before starting the guest.'],
+    isRestartDue: [flag, 'True if the warning is about an update that waits for a restart.'],
     isDoubt: [flag, 'True if the verification found the machine neither healthy nor broken.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isWait: [flag, 'True if the warning says what the run is waiting for.'],

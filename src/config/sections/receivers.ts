@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { notificationTopics, notificationSeverities, findUnknownWebhookPlaceholders } from '../../model/notifications/message.ts';
 import { absolutePathSchema, hostSchema, portSchema, commandArgvSchema } from './value-schemas.ts';
+import { defaultTopics } from '../../model/notifications/receiver.ts';
 
 /** The forms `Name <me@example.org>` and `mailto:me@example.org` are accepted as well. */
 const mailAddressSchema = z
@@ -142,7 +143,7 @@ export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
   root: {
     kind: 'mail',
     severity: 'info',
-    about: ['planned', 'own-reboot', 'paused', 'drained', 'failed', 'blocked', 'result', 'not-back'],
+    about: [...defaultTopics],
     to: ['root'],
   },
 };

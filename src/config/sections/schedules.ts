@@ -44,7 +44,12 @@ const scheduleEntrySchema = z
     reboot: z.enum(rebootModes).optional().describe('When nodes, guests and other machines reboot.'),
     windows: windowsSchema.optional().describe('When this schedule may patch.'),
     timer: z.enum(timerModes).optional().describe('Whether this schedule needs an approved plan.'),
-    announce_runs: z.boolean().optional().describe('Whether its plan is sent a day ahead.'),
+    announce_runs: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether its plan is sent a day ahead. `true` also sends the routine plans of a schedule that runs more often than weekly.',
+      ),
   })
   .superRefine(({ targets, stages }, context) => {
     if (targets !== undefined && stages !== undefined)

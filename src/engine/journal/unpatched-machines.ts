@@ -2,7 +2,7 @@
 import { listUnavailableUpdates } from '../../model/packages/approved-versions.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
-import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason, listSkippedUpdatesOfPlannedMachines } from '../../model/plan/plan.ts';
+import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason } from '../../model/plan/plan.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { isScheduleSuccess, type UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -40,15 +40,8 @@ function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
   return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
 }
 
-/** Removes from the remaining work of a finished run what the configuration or the administrator has asked for. */
-export function omitExpectedWork(left: readonly string[], state: RunState): readonly string[] {
-  const skipped = [...listSkippedMachines(state).filter(isSkipExpected), ...listSkippedUpdatesOfPlannedMachines(state.plan)];
-  const expected = new Set(skipped.map(({ subject, why }) => `${subject}: ${why}`));
-  return left.filter((text) => !expected.has(text));
-}
-
 /** A reason that is not known to be harmless counts as a fault. */
-function isSkipExpected({ isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart }: SkipReason): boolean {
+export function isSkipExpected({ isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart }: SkipReason): boolean {
   return [isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart].includes(true);
 }
 

@@ -98,6 +98,7 @@ export async function reportOldCode(
       subject,
       headline,
       advice: `on ${subject}: ${posixQuoteAll(['systemctl', 'restart', ...services])}`,
+      isRestartDue: true,
     });
   return formatRestartNotes(need, machinePlan, context);
 }

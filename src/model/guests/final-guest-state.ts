@@ -37,7 +37,7 @@ export interface GuestInUnexpectedState {
  */
 const legacyPlacedByHaReason = 'the HA manager has it there';
 
-function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpectedState): boolean {
+export function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpectedState): boolean {
   return onNewerRelease ?? placedByHa ?? why === legacyPlacedByHaReason;
 }
 

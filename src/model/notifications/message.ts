@@ -1,6 +1,7 @@
 /** Types and formatting for notifications. `receiver.ts` describes where they are sent. */
 import { toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../run/outcome.ts';
+import type { AdviceStep } from '../text/advice-steps.ts';
 
 /**
  * The kinds of notification. `planned` is sent a day before the timer starts a run, `blocked` when a run is not allowed to start, and
@@ -57,6 +58,10 @@ export interface NotificationMessage {
   readonly atMs: number;
   /** A short headline without a full stop, such as `run paused at pve2 drain`. */
   readonly outcome: string;
+  /** A headline that names what is new. It replaces `outcome` for every receiver but a webhook. */
+  readonly news?: string;
+  /** Set if the message only says that the timer does its usual work. People get it only if they have asked for its kind. */
+  readonly isRoutine?: true;
   readonly text: string;
   readonly facts: readonly NotificationFact[];
   /** A shorter replacement for `facts` that is used on small screens. */
@@ -79,6 +84,8 @@ export interface NotificationLink {
 export interface NotificationFact {
   readonly name: string;
   readonly value: string;
+  /** The same as `value`, divided for a layout in which commands have their own lines. */
+  readonly steps?: readonly AdviceStep[];
 }
 
 type SubjectFields = Pick<NotificationMessage, 'cluster' | 'host' | 'outcome' | 'schedule'>;

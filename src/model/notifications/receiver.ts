@@ -69,17 +69,38 @@ export interface WebhookReceiver extends ReceiverBase {
   readonly trusts?: string;
 }
 
-type RoutedMessage = Pick<NotificationMessage, 'kind' | 'severity' | 'isOwnReboot' | 'hadEmptyPlan' | 'followsUp'>;
+/** The topics of the mail that root gets without any configuration. */
+export const defaultTopics: readonly NotificationTopic[] = [
+  'planned',
+  'own-reboot',
+  'paused',
+  'drained',
+  'failed',
+  'blocked',
+  'result',
+  'not-back',
+];
 
-export function receiverAcceptsMessage(
-  { severity, about }: Pick<NotificationReceiver, 'severity' | 'about'>,
-  message: RoutedMessage,
-): boolean {
+type RoutedMessage = Pick<NotificationMessage, 'kind' | 'severity' | 'isOwnReboot' | 'hadEmptyPlan' | 'followsUp' | 'isRoutine'>;
+type Subscription = Pick<NotificationReceiver, 'severity' | 'about'> & Partial<Pick<NotificationReceiver, 'kind'>>;
+
+export function receiverAcceptsMessage(receiver: Subscription, message: RoutedMessage): boolean {
+  const { severity, about } = receiver;
   if (message.kind === 'test') return true;
-  if (message.followsUp?.some((alarm) => receiverAcceptsMessage({ severity, about }, alarm)) === true) return true;
+  if (message.followsUp?.some((alarm) => receiverAcceptsMessage(receiver, alarm)) === true) return true;
+  if (message.isRoutine === true && !wantsRoutineMessages(receiver)) return false;
   return (
     isSeverityAtLeast(message.severity, severity) && (about.length === 0 || listTopics(message).some((topic) => about.includes(topic)))
   );
+}
+
+function wantsRoutineMessages({ kind, about }: Subscription): boolean {
+  return kind === 'webhook' || (about.length > 0 && about.join() !== defaultTopics.join());
+}
+
+/** A webhook keeps the run's outcome as its headline, because a program may be reading it. */
+export function chooseHeadline({ kind }: NotificationReceiver, { news, ...message }: NotificationMessage): NotificationMessage {
+  return news === undefined || kind === 'webhook' ? message : { ...message, outcome: news };
 }
 
 function listTopics({ kind, severity, isOwnReboot, hadEmptyPlan }: RoutedMessage): readonly NotificationTopic[] {

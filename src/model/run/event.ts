@@ -295,6 +295,8 @@ export type RunEvent =
       readonly isRejectedInstall?: true;
       /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
       readonly isDoubt?: true;
+      /** True if the warning is about an update that waits for a restart. */
+      readonly isRestartDue?: true;
     }
   /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {

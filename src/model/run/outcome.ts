@@ -16,10 +16,21 @@ export type RunOutcome = (typeof runOutcomes)[number];
  * - `unhealthy`: the turn did not fail, but the machine failed the run's final check.
  * - `skipped`: the machine was left unchanged although it may need work.
  */
-export type TurnOutcome = 'done' | 'work-remaining' | 'up-to-date' | 'skipped' | 'unhealthy' | 'failed';
+export type TurnOutcome = (typeof turnOutcomes)[number];
+const turnOutcomes = ['done', 'work-remaining', 'up-to-date', 'skipped', 'unhealthy', 'failed'] as const;
 
 /** `stopped` and `not-started` describe a machine whose run ended during or before its turn. */
-export type MachineOutcome = TurnOutcome | 'waiting' | 'working' | 'interrupted' | 'paused' | 'drained' | 'stopped' | 'not-started';
+export type MachineOutcome = (typeof machineOutcomes)[number];
+export const machineOutcomes = [
+  ...turnOutcomes,
+  'waiting',
+  'working',
+  'interrupted',
+  'paused',
+  'drained',
+  'stopped',
+  'not-started',
+] as const;
 
 export interface NamedMachineOutcome {
   /** The name in plans and logs, such as `pve2` or `ct 110 (dns)`. */

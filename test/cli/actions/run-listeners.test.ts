@@ -8,7 +8,7 @@ import type { RunState } from '../../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { node, clusterState } from '../../builders/cluster.ts';
-import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+import { toJournalEntries, toRunState, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
 import type { RunListener } from '../../../src/notifications/run-listener.ts';
 import { createAlarmLog } from '../../../src/cli/actions/alarm-log.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
@@ -42,7 +42,7 @@ function reporting(
   const clock = new VirtualClock();
   const told: NotificationMessage[] = [];
   const done = () => Promise.resolve();
-  const notifier = { notify: (message: NotificationMessage) => void told.push(message), flush: done, close: done };
+  const notifier = { notify: (message: NotificationMessage) => told.push(message) > 0, resend: () => undefined, flush: done, close: done };
   const alarms = createAlarmLog(new SimDisk(clock).open(), assert.ifError);
   return { clock, outward: createNotificationListener(notifier, clock, 'pve1', webAddress, hasPage, alarms), told };
 }
@@ -143,7 +143,8 @@ for (const [title, events, notified] of audiences)
       reboots: { severity: 'info', about: ['reboot'] },
     } as const;
     const { outward, told } = reporting();
-    hears(outward, [...events, finishing]);
+    const reverting = toRunState(events).temporaryChanges.map((change): TimedEvent => [800, { type: 'change.reverted', change }]);
+    hears(outward, [...events, ...reverting, finishing]);
     const last = told.at(-1) ?? assert.fail();
     assert.deepEqual([last.kind, last.severity, last.runOutcome], ['finished', 'info', 'finished']);
     assert.deepEqual(

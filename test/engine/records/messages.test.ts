@@ -17,7 +17,7 @@ test('excluded and stopped guests are no warning', async () => {
   };
   const site = await NightlySite.create(guests, 'guests.patch: { type:ct: true, tag:frozen: false }');
   await site.passNights(9);
-  assert.deepEqual(takeMessages(site), ['2 started info', '2 finished info']);
+  assert.deepEqual(takeMessages(site), []);
 });
 
 test('damage is reported when it begins, weekly, and when a refresh sees its end', async () => {
@@ -25,7 +25,7 @@ test('damage is reported when it begins, weekly, and when a refresh sees its end
   site.breakAtNextUpgrade(110);
   await site.passNights(9);
   assert.equal(site.messages.at(-1)?.outcome, 'still open: ct 110 (wiki), needs repair');
-  assert.deepEqual(takeMessages(site), ['2 started info', '2 finished error', '9 problems error']);
+  assert.deepEqual(takeMessages(site), ['2 finished error', '9 problems error']);
   site.repair(110);
   await site.program.calls(['updates', '--refresh']);
   await site.passNights();
@@ -46,7 +46,7 @@ for (const snapshot of [true, false])
     const { apt } = site.program.world.guest(111).inside ?? assert.fail();
     apt.pending.push(toSimPendingPackage(securityFix, apt.installed));
     await site.passNights(5);
-    assert.deepEqual(takeMessages(site), ['2 finished error', '5 started info', '5 finished info', '9 problems error']);
+    assert.deepEqual(takeMessages(site), ['2 finished error', '9 problems error']);
   });
 
 test('a nightly command that changes nothing sends no notice and no result', async () => {
@@ -101,5 +101,5 @@ test('a known failure is no new error after a reboot of the node, and no news wh
   const { apt } = site.program.world.node('pve1');
   apt.pending.push(toSimPendingPackage({ name: 'intel-microcode', from: '3.20250512.1', to: '3.20250812.1' }, apt.installed));
   await site.passNights();
-  assert.deepEqual(takeMessages(site), ['4 started info', '4 reboot info', '4 finished info']);
+  assert.deepEqual(takeMessages(site), ['4 reboot info', '4 finished info']);
 });

@@ -1,0 +1,9 @@
+/** The files that decide whether anybody hears of a problem. */
+import type { AreaGroup } from './group.ts';
+
+export const messagesGroup: AreaGroup = {
+  name: 'messages',
+  requiredPercent: 90,
+  sources: ['src/cli/actions/news-filter.ts'],
+  extraTests: {},
+};

@@ -1,0 +1,129 @@
+/** What reaches each kind of receiver over several nights, with the whole program. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { publishPackages } from '../../sim/packages/apt.ts';
+import type { WorldSpec } from '../../sim/world/spec.ts';
+import { MailError, type MailMessage } from '../../src/ports/mail.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
+import { buildContainer, securityFix } from '../engine/records/nightly-site.ts';
+
+const nightly = 'schedules: { nightly: { schedule: daily 03:00, targets: type:ct } }';
+
+async function createSite(world: Partial<WorldSpec>, config: string) {
+  const server = { isUp: true };
+  const mails: MailMessage[] = [];
+  const send = (mail: MailMessage) =>
+    server.isUp ? Promise.resolve(void mails.push(mail)) : Promise.reject(new MailError('unreachable', 'connection refused'));
+  const program = await SimulatedProgram.make({
+    world: { nodes: { pve1: {} }, storages: { zfs: { type: 'zfspool', content: 'images,rootdir' } }, ...world },
+    ownNode: 'pve1',
+    config: `time_zone: UTC\n${config}\n`,
+    mail: { send, probe: () => Promise.resolve() },
+    services: { 'https://hook.example': () => ({ status: 200, headers: {}, body: '' }) },
+  });
+  const waitUntil = (day: number, hour: number) => program.clock.pass(Date.UTC(2026, 2, day, hour) - program.clock.now());
+  const passNight = async (day: number): Promise<void> => {
+    await waitUntil(day, 3);
+    program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+    program.startedByTimer = true;
+    await program.runs();
+    program.startedByTimer = false;
+  };
+  const refresh = (day: number) => waitUntil(day, 6).then(() => program.calls(['updates', '--refresh']));
+  const publish = (name: string) => publishPackages(program.world.guest(110).inside ?? assert.fail(), [{ ...securityFix, name, to: '9' }]);
+  const listSubjects = () => mails.map(({ subject }) => subject.replace(/ \([^(]*\) \[proxroll\]$/, ''));
+  return { program, server, mails, passNight, refresh, publish, listSubjects };
+}
+
+test('a routine night reaches only webhooks, and receivers that ask for its messages', async () => {
+  const { program, passNight } = await createSite(
+    { guests: { 110: buildContainer('wiki', { pending: [securityFix] }) } },
+    `${nightly}
+guests.patch: { type:ct: true }
+receivers:
+  person: { kind: mail, to: [root] }
+  asks: { kind: mail, to: [root], about: [started, result] }
+  hook: { kind: webhook, url: 'https://hook.example/' }`,
+  );
+  const sent: string[] = [];
+  program.onTold = (receiver, { kind }) => void sent.push(`${receiver} ${kind}`);
+  await passNight(2);
+  assert.deepEqual(sent.sort(), ['asks finished', 'asks started', 'hook finished', 'hook started']);
+});
+
+test('root gets one mail about a restart that waits for reboot: never', async () => {
+  const { passNight, publish, listSubjects } = await createSite(
+    { guests: { 110: buildContainer('db') } },
+    `${nightly}\nguests.patch: { db: { reboot: never } }`,
+  );
+  publish('libc6');
+  await passNight(2);
+  await passNight(3);
+  publish('libssl3t64');
+  await passNight(4);
+  assert.deepEqual(listSubjects(), ['ct 110 (db): a restart is due']);
+});
+
+test('a guest that ignores its shutdown every night is one error', async () => {
+  const guests = { 110: buildContainer('wiki', {}, { shutdownMs: 'never' }) };
+  const { passNight, publish, listSubjects } = await createSite({ guests }, `${nightly}\nguests.patch: { wiki: { snapshot: true } }`);
+  publish('libc6');
+  for (const day of [2, 3, 4]) await passNight(day);
+  assert.deepEqual(listSubjects(), ['ct 110 (wiki) failed (only type:ct)']);
+});
+
+test('an error arrives once mail works again, and has its commands on their own lines, as its reminder does', async () => {
+  const { program, server, mails, passNight, refresh, listSubjects } = await createSite(
+    { guests: { 110: buildContainer('apps', { updateCommand: { exitCode: 1 } }) } },
+    `${nightly}\nannounce_runs: false\nguests.patch: { apps: { snapshot: true, update: /usr/local/sbin/update-apps } }`,
+  );
+  server.isUp = false;
+  await passNight(2);
+  server.isUp = true;
+  await program.calls(['notify', 'plan']);
+  assert.equal(mails.length, 1);
+  await refresh(9);
+  assert.deepEqual(listSubjects(), ['ct 110 (apps) failed (only type:ct), 1 warning', 'still open: ct 110 (apps), update failed']);
+  for (const { text, html } of mails) {
+    assert.match(text, /:\n {4}pct rollback 110 [\w-]+\n {2}\S/);
+    assert.doesNotMatch(text, /\S +pct (rollback|delsnapshot)/);
+    assert.match(html, /<pre [^>]+>pct rollback 110 [\w-]+<\/pre><div>/);
+  }
+});
+
+test('a reminder calls a node offline only while it is', async () => {
+  const node = { newKernel: '6.14.11-9-pve' };
+  const { program, mails, passNight, refresh, listSubjects } = await createSite(
+    { nodes: { pve1: node, pve2: node, pve3: node } },
+    'schedules: { monthly: { schedule: first monday 03:00 } }',
+  );
+  const { world } = program;
+  world.boot.reboot(world.node('pve3'), 'poweroff');
+  await passNight(2);
+  await refresh(9);
+  assert.match(listSubjects()[1] ?? '', /^still open: schedule monthly, not started: .*pve3/);
+  world.nodeCameUp('pve3');
+  await refresh(16);
+  assert.deepEqual(listSubjects().slice(2), ['still open: schedule monthly, has not made up for a missed start']);
+  assert.doesNotMatch(mails[2]?.text ?? '', /pve3|delnode/);
+});
+
+test('the metrics give pending fixes until a day after the run that is responsible for them', async () => {
+  const { program, refresh } = await createSite(
+    { nodes: { pve1: { pending: [securityFix] } }, guests: { 110: buildContainer('wiki', { pending: [securityFix] }) } },
+    `guests.patch: { type:ct: true }
+schedules:
+  nightly: { schedule: daily 03:00, targets: type:ct }
+  reboots: { schedule: sat 04:00, upgrade: none }
+  monthly: { schedule: first sunday 04:00 }`,
+  );
+  await refresh(2);
+  const series = (program.figures.at(-1)?.text ?? '').matchAll(/^proxroll_work_deadline.*machine="(.*?)".* (\d+)$/gm);
+  assert.deepEqual(
+    [...series].map(([, machine, seconds]) => [machine, new Date(Number(seconds) * 1000).toISOString()]),
+    [
+      ['pve1', '2026-04-06T04:00:00.000Z'],
+      ['ct 110 (wiki)', '2026-03-04T03:00:00.000Z'],
+    ],
+  );
+});
