@@ -43,7 +43,7 @@ With \`--json\`, a command prints one JSON document on stdout. Progress and mess
 | \`incomplete\` | a machine, a hook or the final check failed | 6 |
 | \`cancelled\`, \`refused\` | somebody cancelled it, or its plan was not allowed to start | 0, or 6 after a failure |
 
-\`status\` also exits with 6 for [open damage](troubleshooting.md#open-problems) from an earlier run.
+\`status\` also exits with 6 for [open damage](troubleshooting.md#open-problems) from an earlier run, and for a schedule that has been failing to patch.
 
 | a machine is | if |
 | --- | --- |

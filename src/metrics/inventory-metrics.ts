@@ -10,7 +10,7 @@ import type { ClusterMetrics, NodeMetrics } from '../model/metrics.ts';
  * omitted, because it would make the machine look up to date.
  */
 export function addInventoryToMetrics(metrics: ClusterMetrics, inventory: Inventory, config: Config, nowMs: number): ClusterMetrics {
-  const updates = assessInventory(inventory, nowMs)
+  const updates = assessInventory(inventory, nowMs, metrics.problems)
     .rows.filter(({ row }) => row.enrolled)
     .map((assessed) => ({ ...assessed, stage: getInventoryRowStage(assessed.row, { config }) }));
   const unverified = new Set(updates.flatMap(({ stage, row, counts }) => (counts === undefined ? `${stage} ${row.title}` : [])));

@@ -46,7 +46,6 @@ export interface WebUiStoredData {
   /** If this is set, `planned` is the plan of this named schedule. */
   readonly schedule?: string;
   readonly inventory: QueryResult<Inventory>;
-  /** Only a run or a refresh changes them, so the fingerprint covers them too. */
   readonly problems: QueryResult<readonly MachineProblem[]>;
   readonly fingerprint: StateFingerprint;
   /** Caches values that are expensive to render. The cache is replaced whenever the stored data changes. */
@@ -83,10 +82,20 @@ export async function readWebUiStoredData(store: StateStore, previous?: WebUiSto
     ...latest,
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
     inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
-    problems: await readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error))),
+    problems: await tryReadProblems(store),
     fingerprint,
     cache: createRenderCache(),
   });
+}
+
+/** A refresh or `updates --accept` can open or end a problem without changing the fingerprint. */
+export async function rereadProblems(store: StateStore, stored: WebUiStoredData): Promise<WebUiStoredData> {
+  const problems = await tryReadProblems(store);
+  return JSON.stringify(problems) === JSON.stringify(stored.problems) ? stored : { ...stored, problems, cache: createRenderCache() };
+}
+
+function tryReadProblems(store: StateStore): Promise<WebUiStoredData['problems']> {
+  return readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error)));
 }
 
 /** As in `proxroll status`, a run that waits for its window comes before the ended runs that have passed it. */

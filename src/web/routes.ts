@@ -19,7 +19,7 @@ import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, h
 import { createCachingResourceLoader } from './auth/resource-cache.ts';
 import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope, type PermissionScope } from './auth/scope.ts';
 import { extractPveTicketFromCookies } from './auth/ticket.ts';
-import { restrictInventory } from './auth/visible-inventory.ts';
+import { restrictInventory, restrictProblems } from './auth/visible-inventory.ts';
 import { bundleWebAssets } from './bundle-assets.mjs';
 import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest, type WebUiTextResponse } from './http-messages.ts';
 import { parsePackageSelection } from './package-selection.ts';
@@ -31,6 +31,7 @@ import {
   readListedRuns,
   readStateFingerprint,
   readWebUiStoredData,
+  rereadProblems,
   selectSchedulePlan,
   type OfferedPlan,
   type StateFingerprint,
@@ -92,6 +93,7 @@ interface Views {
 const refreshIntervalMs = 2000;
 /** The state directory is polled for changes this often. */
 const pollIntervalMs = 500;
+const problemsTtlMs = 10_000;
 /** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
@@ -113,6 +115,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
   let cachedData: { readonly atMs: number; readonly fingerprint: StateFingerprint; readonly data: Promise<WebUiViewData> } | undefined;
+  let problemsReadAtMs = clock.elapsed();
   let cachedFingerprint: { readonly atMs: number; readonly fingerprint: Promise<StateFingerprint> } | undefined;
   let liveStreams = 0;
 
@@ -179,6 +182,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const shared = schedule === undefined ? common : { ...common, stored: await selectSchedulePlan(store, common.stored, schedule) };
     const { stored, nowMs } = shared;
     const { request, rehearsal } = root;
+    const problems = stored.problems.known ? stored.problems.value : [];
     const areRunsSuspended = findUnfinishedDisplayedRun(stored)?.state.manualNode !== undefined;
     const viewer: WebUiUser = {
       ...account,
@@ -191,7 +195,13 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       const isOwnRequest = request?.by === account.name && request.isRedacted;
       return {
         data: isOwnRequest ? { ...shared, request } : shared,
-        inventory: toDisplayedInventory(restrictInventory(stored.inventory, account.permissions), nowMs, true, areRunsSuspended),
+        inventory: toDisplayedInventory(
+          restrictInventory(stored.inventory, account.permissions),
+          restrictProblems(problems, stored.inventory, account.permissions),
+          nowMs,
+          true,
+          areRunsSuspended,
+        ),
         viewer,
         views: {
           home: renderRestrictedHomeSections,
@@ -210,7 +220,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     return {
       data: { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }) },
       inventory: common.stored.cache('inventory', Math.floor(nowMs / 60_000), () =>
-        toDisplayedInventory(stored.inventory, nowMs, false, areRunsSuspended),
+        toDisplayedInventory(stored.inventory, problems, nowMs, false, areRunsSuspended),
       ),
       viewer,
       views: {
@@ -262,7 +272,11 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
   }
 
   async function loadViewData(): Promise<WebUiViewData> {
-    const stored = await readWebUiStoredData(store, latest?.stored);
+    let stored = await readWebUiStoredData(store, latest?.stored);
+    if (clock.elapsed() - problemsReadAtMs >= problemsTtlMs) {
+      problemsReadAtMs = clock.elapsed();
+      stored = await rereadProblems(store, stored);
+    }
     const isServiceActive = await dependencies.isServiceActive();
     // When the proxroll service starts or stops, the next scheduled start, the plan approval and the last refused start can change, so the
     // cached values are expired. If no page was open meanwhile, only the journal shows that the service has run.

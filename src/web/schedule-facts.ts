@@ -4,6 +4,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { defaultScheduleName } from '../model/run/run-schedule.ts';
 import { isScheduleSuccess, type ScheduleStatus } from '../model/run/schedule-status.ts';
 import { describeLastResult, describeScheduleSettings, listScheduleProblems } from '../report/status/schedules.ts';
+import type { MachineProblem } from '../model/records/open-problems.ts';
 
 export const scheduleNameSchema = z.string().regex(/^[a-z][a-z0-9_-]{0,39}$/);
 
@@ -31,14 +32,19 @@ export const scheduleFactsSchema = z.strictObject({
 
 export type ScheduleFacts = Readonly<z.infer<typeof scheduleFactsSchema>>;
 
-export function toScheduleFacts(status: ScheduleStatus, nowMs: number, nextWindowAtMs?: number): ScheduleFacts {
+export function toScheduleFacts(
+  status: ScheduleStatus,
+  nowMs: number,
+  open: readonly MachineProblem[],
+  nextWindowAtMs?: number,
+): ScheduleFacts {
   const { name, nextRunAtMs, queuedSinceMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
   return {
     name,
     settings: describeScheduleSettings(status),
     isQueued: queuedSinceMs !== undefined,
     requiresApproval,
-    problems: listScheduleProblems(status, nowMs),
+    problems: listScheduleProblems(status, nowMs, open),
     ...omitUndefined({
       nextRunAtMs,
       nextWindowAtMs,

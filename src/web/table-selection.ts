@@ -2,7 +2,7 @@
 import { isUnscheduled } from '../model/inventory/inventory.ts';
 import { z } from 'zod';
 import { parseCveId } from '../model/cves/cve-id.ts';
-import { updateStatuses, type AssessedRow } from '../model/inventory/status.ts';
+import { needsAttention, updateStatuses, type AssessedRow } from '../model/inventory/status.ts';
 import { compareNamesNaturally } from '../model/text/compare-names.ts';
 
 const rowsPerPage = 100;
@@ -10,7 +10,7 @@ export const maxSearchLength = 100;
 
 export const tableFilters = {
   all: () => true,
-  attention: ({ row, status }) => row.enrolled && status !== 'up-to-date',
+  attention: needsAttention,
   security: ({ lastKnownCounts }) => (lastKnownCounts?.security ?? 0) > 0,
   restart: ({ needsRestart }) => needsRestart === true,
   unknown: ({ row, whyUnknown }) => row.enrolled && whyUnknown !== undefined,
@@ -23,7 +23,7 @@ export type TableFilter = keyof typeof tableFilters;
 /** For each column, a function that returns the value to sort a row by. Rows without a value come last in both sort directions. */
 const sortValues = {
   name: ({ row }) => row.name,
-  status: ({ row, status }) => (row.enrolled ? updateStatuses.indexOf(status) : undefined),
+  status: ({ row, status, problems }) => (problems !== undefined ? -1 : row.enrolled ? updateStatuses.indexOf(status) : undefined),
   release: ({ row }) => row.release?.name,
   updates: ({ lastKnownCounts }) => lastKnownCounts?.pending,
   security: ({ lastKnownCounts }) => lastKnownCounts?.security,

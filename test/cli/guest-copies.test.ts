@@ -147,7 +147,7 @@ test('the backup of a destroyed guest is listed until the user deletes it', asyn
   world.guests.delete(world.guest(121));
   world.addGuest(121, { ...media, name: 'wiki', config: { net0: 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:99:99:99' } });
   assert.doesNotMatch(await run(works), /history does not show/);
-  assert.match((await program.calls(['changes'])).out, /ct 121 \(media\)[^]*--protected 0; pvesm free usb:\S+2026_03_01/);
+  assert.match((await program.calls(['changes'])).out, /ct 121 \(media\)[^]*--protected 0\n.*\n +pvesm free usb:\S+2026_03_01/);
   world.backups.remove(listOwn()[0] ?? assert.fail('it was deleted'), 'deleted', 'user');
   await run(works);
   assert.doesNotMatch((await program.calls(['changes'])).out, /media/);

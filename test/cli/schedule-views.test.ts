@@ -257,7 +257,7 @@ test('a run that skips a broken guest is no success of its schedule, until the g
   await fireTimer('2026-03-03T05:00');
   assert.match(
     await type('status'),
-    /last run: 2026-03-03 03:0\d, finished last success: none yet not patched: ct 110 \(wiki\): some packages are only partly installed.* next: on the machine: dpkg/,
+    /ct 110 \(wiki\): not patched, .* some packages are only partly installed.* next: on the machine: dpkg.* last run: 2026-03-03 03:0\d, finished last success: none yet/,
   );
   const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
   assert.deepEqual([lastRun?.outcome, lastRun?.hadNothingToDo, lastSuccessAtMs], ['finished', undefined, undefined]);
@@ -265,7 +265,7 @@ test('a run that skips a broken guest is no success of its schedule, until the g
   const metrics = await readMetrics();
   assert.equal(metrics.get('schedule_last_run_outcome{schedule="nightly",outcome="finished"}'), 1);
   assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-04T03:00'));
-  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /It has not succeeded yet\. Not patched: ct 110/));
+  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /ct 110 \(wiki\): not patched.*It has not succeeded yet\./));
   wiki.apt.failing.clear();
   await site.program.world.execute(wiki, ['dpkg', '--configure', '-a']);
   await fireTimer('2026-03-04T03:00');
@@ -283,7 +283,7 @@ test('a run whose approved security update has left the repository is no success
   assert.equal((await readSchedules())[0]?.lastSuccessAtMs, undefined);
   assert.match(
     await type('status'),
-    /finished last success: none yet .*not patched: ct 110 \(wiki\): an approved security update can no longer be installed/,
+    /ct 110 \(wiki\): not patched, .* an approved security update can no longer be installed.*finished last success: none yet/,
   );
 });
 
@@ -299,7 +299,7 @@ for (const upgrade of ['all', 'command'])
       const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
       assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['finished', undefined]);
     }
-    assert.match(await type('status'), /not patched: ct 110 \(wiki\): the update command declined to update \(exit code 75/);
+    assert.match(await type('status'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
     assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
     wiki.updateCommand = {};
     await fireTimer('2026-03-04T03:00');

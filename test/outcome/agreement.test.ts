@@ -140,6 +140,12 @@ async function checkStatusText(program: SimulatedProgram, machines: readonly Nam
   const rows = (await program.calls(['status'])).out.replaceAll(/\n {3,}/g, ' ').split('\n');
   for (const { name, outcome } of machines) {
     const row = rows.find((line) => line.startsWith(`  ${name}  `)) ?? '';
+    if (
+      row === '' &&
+      (outcome === 'failed' || outcome === 'unhealthy') &&
+      rows.some((line) => line.startsWith(`Open problem of ${name}: `))
+    )
+      continue;
     assert.match(row.slice(name.length + 2).trim(), statusWords[outcome] ?? /^(?!done|failed)/, `${name} is ${outcome}, but: ${row}`);
   }
 }

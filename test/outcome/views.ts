@@ -39,6 +39,9 @@ function parseHtmlReport(html: string): View {
 }
 
 function parseOverview(html: string): View {
+  // A run whose failures stand above as open problems has only this line.
+  const brief = /class="last-run">.*?<a [^>]*>(\w+)</.exec(html)?.[1];
+  if (brief !== undefined) return { outcome: brief };
   const [, tone, headline = ''] = /class="note (\w+)" id="result"><b>Last run: ([^<]*)/.exec(html) ?? [];
   if (tone === undefined)
     return {

@@ -46,7 +46,10 @@ test('lists the backups that stay on removal', async (t) => {
     config: 'guests.patch: { media: { backup: local, update: update-app } }',
   });
   await program.runs();
-  assert.match((await program.calls(['changes'])).out, /on pve1:\n +pvesh set \S+ --protected 0; pvesm free local:backup/);
+  assert.match(
+    (await program.calls(['changes'])).out,
+    /on pve1:\n +pvesh set \S+ --protected 0\n +then \(this cannot be undone\):\n +pvesm free local:backup/,
+  );
   assert.equal(createSystem(t, program.disk.files).runScript('prerm', 'remove'), 'output of proxroll changes\n');
   assert.match(createSystem(t, program.disk.files, 'exit 1').runScript('prerm', 'remove'), /protected backups may remain/);
 });

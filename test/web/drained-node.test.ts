@@ -23,7 +23,7 @@ async function readPages(context: TestContext, entries: readonly JournalEntry[],
 test('shows a drained node as maintenance, with its guests and the command that ends it, and offers no button', async (context) => {
   const { html, text } = await readPages(context, drained, { '/': administrator });
   assert.match(text, /Maintenance prod, drained since .* pve2 is drained and safe to work on/);
-  assert.match(text, /When your work is done, run proxroll undrain pve2 on pve1/);
+  assert.match(text, /When your work is done, run on pve1: proxroll undrain pve2/);
   assert.match(
     text,
     /Moved to other nodes 2 guests vm 101 \(db\) to pve[13], .* Shut down 1 guest ct 200 \(web\) Scheduled runs Suspended/,

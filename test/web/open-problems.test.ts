@@ -1,28 +1,40 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toJournalEntries, untilFinished, untilReboot } from '../report/run-fixtures.ts';
-import { auditor } from './fake-proxmox-login.ts';
+import { knownValue } from '../../src/model/query-result.ts';
+import type { MachineProblem } from '../../src/model/records/open-problems.ts';
+import { emptyHtml } from '../../src/report/html/markup.ts';
+import { readWebUiStoredData } from '../../src/web/page-data.ts';
+import { renderHomeSections } from '../../src/web/views/home.ts';
+import { renderInventoryHeading, toDisplayedInventory } from '../../src/web/views/inventory-summary.ts';
+import { renderProblemCards } from '../../src/web/views/open-problems.ts';
+import { toJournalEntries, untilReboot } from '../report/run-fixtures.ts';
 import { answering } from './page-fixture.ts';
 
-test('the overview lists open problems, and shows a restricted account only the kind for its own guests', async (context) => {
-  const page = await answering(toJournalEntries(untilFinished), {
-    accounts: { 'eve@pve': { '/vms/101': auditor } },
-    isServiceActive: false,
-  });
-  context.after(() => page.close());
-  const problems = [{ kind: 'damage', summary: '<db> is down', remedy: 'mend it', sinceMs: page.now() - 3 * 86_400_000 }];
-  const machines = [101, 102].map((vmid) => ({ title: `vm ${vmid}`, guest: { kind: 'qemu', vmid }, problems }));
-  await page.store.write('inventory/machines.json', JSON.stringify({ machines }));
-  assert.match((await page.get('/')).body, /vm 102: needs repair, since [^<]+ \(3 days\)[^]*db&(gt|#62); is down[^]*mend it/);
-  const { body } = await page.get('/', 'eve@pve');
-  assert.match(body, /vm 101: needs repair/);
-  assert.doesNotMatch(body, /vm 102|is down|mend it/);
+const problem: MachineProblem = { machine: 'nas', kind: 'damage', summary: '<db> is down', steps: [{ text: 'mend it' }], sinceMs: 0 };
+const inventory = toDisplayedInventory(knownValue({ refreshedAtMs: 0, rows: [], history: [] }), [problem], 0, false);
+
+test('a card shows the age, the cause and the first step, and folds the rest away', () => {
+  assert.match(
+    renderProblemCards([problem], 3 * 86_400_000).source,
+    /nas: needs repair, since [^<]+ \(3 days\)[^]*&lt;db&gt; is down[^]*mend it[^]*<details[^]*proxroll updates --refresh/,
+  );
+});
+
+test('the card of an excluded machine says that it is not watched, and does not advise a refresh', () => {
+  const { source } = renderProblemCards([{ ...problem, isUnwatched: true }], 0);
+  assert.match(source, /nas: needs repair, no longer watched/);
+  assert.doesNotMatch(source, /--refresh/);
+});
+
+test('the headline counts a problem that has no row', () => {
+  assert.match(renderInventoryHeading(inventory, 0, emptyHtml).source, /1 open problem[^]*1 machine needs attention/);
 });
 
 test('open problems stand below the map of a working run', async (context) => {
   const page = await answering(toJournalEntries(untilReboot));
   context.after(() => page.close());
-  const machines = [{ title: 'nas', problems: [{ kind: 'damage', summary: 'it is down', sinceMs: page.now() }] }];
-  await page.store.write('inventory/machines.json', JSON.stringify({ machines }));
-  assert.match((await page.get('/')).body, /id="cluster"[^]*nas: needs repair[^]*id="machines"/);
+  const stored = { ...(await readWebUiStoredData(page.store)), problems: knownValue([problem]) };
+  const viewer = { name: 'root@pam', token: '', findMissing: () => [] } as unknown as Parameters<typeof renderHomeSections>[1];
+  const { cluster } = renderHomeSections({ stored, nowMs: page.now(), serverStartedAtMs: 0, isServiceActive: true }, viewer, inventory);
+  assert.match(cluster.source, /nas: needs repair/);
 });

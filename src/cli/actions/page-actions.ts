@@ -94,13 +94,14 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
   const pause = unfinished?.paused;
   // The window that matters is that of the unfinished run, if there is one.
   const windowOpensMs = getNextWindowOpeningMs(applyRunSchedule(config, unfinished?.schedule), atMs);
-  const [holds, others, approval, next, controlRequest, lastStart] = await Promise.all([
+  const [holds, others, approval, next, controlRequest, lastStart, problems] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
     actions.readApproval(),
     actions.getNextTimerStart(),
     actions.readControlRequest(),
     actions.readLastStart(),
+    actions.readOpenProblems(),
   ]);
   return {
     holds: holds.map((hold) =>
@@ -113,7 +114,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
       approved: approval,
       schedules: (await actions.readSchedules())?.map((status) => {
         const opensMs = getNextWindowOpeningMs(findSchedule(config, status.name)?.config ?? config, atMs);
-        return toScheduleFacts(status, atMs, opensMs > atMs ? opensMs : undefined);
+        return toScheduleFacts(status, atMs, problems, opensMs > atMs ? opensMs : undefined);
       }),
       lastStart,
       windowWait: pause?.code === 'window.closed' ? { atMs: pause.atMs, evidence: pause.evidence, advice: pause.advice } : undefined,

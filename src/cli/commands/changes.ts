@@ -5,7 +5,7 @@ import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { reportOrphanedDrain } from '../orphaned-drain.ts';
 import { temporaryChanges } from '../json/temporary-changes.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
-import { printRemainingBackups } from '../remaining-backups.ts';
+import { printRemainingCopies } from '../remaining-copies.ts';
 
 export function addTemporaryChangesCliCommand(program: Command, session: CliSession): void {
   program
@@ -20,6 +20,6 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
       else if (state !== undefined && state.temporaryChanges.some(isChangeInPlace))
         session.print(formatTemporaryChanges(state, session.textOptions().width).join('\n').trimStart());
       else if (lostDrain === undefined) session.print('No temporary changes are in place.');
-      if (!json) await printRemainingBackups(session, actions);
+      if (!json) await printRemainingCopies(session, actions);
     });
 }

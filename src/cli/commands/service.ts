@@ -7,7 +7,7 @@ import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
-import { printRemainingBackups } from '../remaining-backups.ts';
+import { printRemainingCopies } from '../remaining-copies.ts';
 
 /** These commands start or configure a systemd unit. They are refused before they change anything if the units are missing. */
 const commandsThatNeedService = ['run', 'resume', 'cancel', 'stop', 'abandon', 'drain', 'undrain', 'web on', 'web off', 'config apply'];
@@ -54,7 +54,7 @@ async function uninstallService(session: CliSession): Promise<void> {
   const { metrics } = 'config' in loaded ? loaded.config : configSchema.parse({});
   if ((await installer.uninstall(metrics.textfile_folder)) === 'not-installed') return session.print('The service is not installed.');
   session.print('The service is removed. /etc/proxroll and /var/lib/proxroll were kept.\nTo remove the program: npm uninstall -g proxroll');
-  if (installer.hasStoredRuns()) await printRemainingBackups(session, await session.connectForControl());
+  if (installer.hasStoredRuns()) await printRemainingCopies(session, await session.connectForControl());
 }
 
 /** Without the service, nothing would finish the run or undo its temporary changes. */

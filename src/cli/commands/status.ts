@@ -25,6 +25,8 @@ import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { withCurrentResumeDate } from '../../engine/safety/time-left.ts';
+import { isWatched } from '../../model/inventory/status.ts';
+import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
 
 const watchHint = 'Watch it: proxroll status --follow';
 
@@ -52,10 +54,14 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const schedules = await actions.readSchedules({ includesOnlySchedule: true });
       const hasNamed = schedules?.some(({ name }) => name !== defaultScheduleName) === true;
       const inventory = await actions.readInventory();
-      const updates = buildInventorySummaryJson(inventory, clock.now());
-      const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
       const problems = await actions.readOpenProblems();
-      if (lostDrain === undefined) session.exit = getProblemExitCode(problems, undefined);
+      const updates = buildInventorySummaryJson(inventory, clock.now(), problems);
+      const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
+      const watched = problems.filter(isWatched);
+      const isFailing = schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;
+      const getExitCode = (last?: RunState): ExitCode => (isFailing ? Exit.incomplete : getProblemExitCode(watched, last));
+      if (lostDrain === undefined) session.exit = getExitCode();
+      if (!json && problems.length > 0) session.print(formatOpenProblems(problems, clock.now(), session.textOptions()));
       const optionalFields = omitUndefined({
         problems: problems.length === 0 ? undefined : problems,
         starting: isStarting || undefined,
@@ -68,7 +74,6 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         ...(newest !== undefined && hasRunFailures(newest) && getProblemExitCode(problems, newest) === Exit.ok
           ? ['The failures of this run are no longer open.']
           : []),
-        ...(problems.length === 0 ? [] : [formatOpenProblems(problems, clock.now(), session.textOptions())]),
         // A schedule says itself why the timer did not start it. A start that matched none is stored as the default schedule's.
         ...(lastStart === undefined ||
         (hasNamed && schedules.some(({ name }) => name === defaultScheduleName) && lastStart.trigger === 'timer')
@@ -76,7 +81,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
         ...holds.map((hold) => formatHoldBlock(hold, session.textOptions())),
         // The inventory summary is omitted during a run, because it is out of date and the run's progress is more informative.
-        ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions())]),
+        ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions(), problems)]),
         ...(schedules ?? []).map((schedule) =>
           formatScheduleStatus(
             hasNamed ? schedule : omitReportedProblems(schedule),
@@ -84,6 +89,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
             session.textOptions(),
             service.known,
             hasNamed || nextRun === undefined,
+            problems,
           ),
         ),
       ];
@@ -109,14 +115,13 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         });
       else {
         if (isStarting) session.print(`The service has been started for this run, and is checking the cluster. ${watchHint}\n\n`);
-        session.print(formatRunStatus(state, clock.now(), session.textOptions(), earlier));
+        session.print(formatRunStatus(state, clock.now(), session.textOptions(), earlier, problems));
         notes.forEach((note) => session.print(note));
         // The status of a drained node already says that scheduled runs are suspended.
         if (findDrainedNode(state) === undefined && lostDrain === undefined) printNextScheduledRun(session, nextRun);
       }
       if (isInterrupted && service.known) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
-      session.exit =
-        state.phase === 'paused' || isInterrupted || lostDrain !== undefined ? Exit.paused : getProblemExitCode(problems, state);
+      session.exit = state.phase === 'paused' || isInterrupted || lostDrain !== undefined ? Exit.paused : getExitCode(state);
     });
 }
 

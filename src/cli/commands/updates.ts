@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseCveId } from '../../model/cves/cve-id.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { matchesMachineName, searchInventoryForCve } from '../../model/inventory/search.ts';
-import { assessInventory } from '../../model/inventory/status.ts';
+import { assessInventory, isProblemOfRow } from '../../model/inventory/status.ts';
 import { formatCveSearch } from '../../report/updates/cve-search.ts';
 import { formatMachineUpdates } from '../../report/updates/details.ts';
 import { buildInventoryJson, buildUnknownInventoryJson } from '../../report/updates/json.ts';
@@ -11,6 +11,8 @@ import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import { findProblem } from '../../model/records/machine-record.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { formatOpenProblems } from '../../report/status/open-problems.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -24,7 +26,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
   program
     .command('updates')
     .description('show the pending updates of every node, guest and machine, worst first')
-    .argument('[name]', 'list the packages of this node, guest (name or VMID) or machine')
+    .argument('[name]', 'list the open problems and packages of this node, guest (name or VMID) or machine')
     .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .addOption(
@@ -51,13 +53,22 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       const stored = await actions.readInventory();
       const nowMs = session.environment.clock.now();
       const options = session.textOptions();
+      const rows = stored.known ? stored.value.rows.filter((row) => name === undefined || matchesMachineName(row, name)) : [];
+      const problems = (await actions.readOpenProblems()).filter(
+        (problem) => name === undefined || matchesProblemName(problem, name) || rows.some((row) => isProblemOfRow(problem, row)),
+      );
+      if (!json && cve === undefined && problems.length > 0) {
+        session.print(formatOpenProblems(problems, nowMs, options));
+        // A certificate or a network device has no row.
+        if (stored.known && rows.length === 0) return;
+      }
       if (!stored.known)
         return json
           ? session.printJson(inventoryOutput, buildUnknownInventoryJson(stored.why))
           : session.print(formatInventorySummary(stored, nowMs, options));
 
       const inventory = name === undefined ? stored.value : selectMachines(stored.value, name);
-      const assessment = assessInventory(inventory, nowMs);
+      const assessment = assessInventory(inventory, nowMs, problems);
       if (cve !== undefined) {
         const search = searchInventoryForCve(assessment.rows, cve);
         return json ? session.printJson(cveSearchOutput, search) : session.print(formatCveSearch(search, options));
@@ -83,6 +94,10 @@ async function acceptDoubt(name: string | undefined, session: CliSession): Promi
   if (!(await actions.acceptDoubt(record.title)))
     throw new CommandRefusedError(`${record.title} was not accepted`, 'a run or a refresh is in progress', 'try again when it has ended');
   session.print(`${record.title} is accepted as it is. A snapshot or backup that was kept for it goes with its next update.`);
+}
+
+function matchesProblemName({ machine, vmid }: MachineProblem, name: string): boolean {
+  return machine === name || vmid?.toString() === name || machine.endsWith(` (${name})`) || machine.endsWith(` ${name}`);
 }
 
 /** Keeps the rows with this name. There may be several, because the names of guests need not be unique. */

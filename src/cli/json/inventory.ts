@@ -16,6 +16,7 @@ import type { UnifiDeviceList } from '../../stages/unifi/list-devices.ts';
 import { advice, boolean, flag, list, named, number, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
 import { guestKind, machineTitle } from './machines.ts';
 import { queryResult, versionChangeFields, withholdingFields } from './packages.ts';
+import { openProblem } from './open-problem.ts';
 
 const counts = named(
   'UpdateCounts',
@@ -124,6 +125,7 @@ const machine = object<InventoryJson['machines'][number]>({
   enrolled: [boolean, 'True if it is selected for patching.'],
   release: [optional(release), 'Its operating system or product.'],
   status: [oneOf(...updateStatuses), 'Its most urgent condition.'],
+  problems: [optional(list(openProblem)), 'Its open problems, if it has any.'],
   counts: [optional(counts), 'Its pending updates. It is missing unless the data is current.'],
   lastKnownCounts: [optional(counts), 'Its pending updates when it was last read, however long ago.'],
   whyUnknown: [optional(text), 'Why `counts` or `needsRestart` is missing.', { as: 'unknownReason' }],
@@ -151,7 +153,7 @@ export const inventoryOutput = named(
   'The pending updates. An unknown value is missing, and never 0 or false.',
   object<Summary & Partial<Pick<InventoryJson, 'machines'>>>({
     ...summaryFields,
-    machines: [optional(list(machine)), 'The machines, worst status first.'],
+    machines: [optional(list(machine)), 'The machines: those with open problems first, and then the worst status.'],
   }),
 );
 

@@ -3,10 +3,12 @@ import { compareNamesNaturally } from '../text/compare-names.ts';
 import type { Inventory, InventoryRow, UpdateReading } from './inventory.ts';
 import type { OutdatedKernelPin } from '../cluster/kernel-pin.ts';
 import { measureAge } from '../time/age.ts';
+import type { MachineProblem } from '../records/open-problems.ts';
 
 /** The statuses, worst first. Only `up-to-date` may be shown as healthy. */
 export const updateStatuses = [
   'got-worse',
+  'needs-repair',
   'out-of-support',
   'security-updates',
   'unknown',
@@ -17,12 +19,14 @@ export const updateStatuses = [
   'updates',
   'drained',
   'skipped',
+  'open-problem',
   'up-to-date',
   'not-enrolled',
 ] as const;
 export type UpdateStatus = (typeof updateStatuses)[number];
 
 export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
+  'needs-repair': 'needs repair',
   'got-worse': 'got worse',
   'out-of-support': 'out of support',
   'security-updates': 'security updates',
@@ -34,6 +38,7 @@ export const updateStatusLabels: Readonly<Record<UpdateStatus, string>> = {
   updates: 'updates',
   drained: 'drained',
   skipped: 'skipped',
+  'open-problem': 'open problem',
   'up-to-date': 'up to date',
   'not-enrolled': 'not enrolled',
 };
@@ -73,6 +78,8 @@ export interface AssessedRow {
   readonly isOutOfSupport: boolean;
   /** The pin that kept the node on an old kernel when it was last inspected, with its age now. */
   readonly kernelPin?: OutdatedKernelPin;
+  /** Its open problems, with the most serious first. The field is missing if it has none. */
+  readonly problems?: readonly MachineProblem[];
 }
 
 export interface InventoryAssessment {
@@ -81,9 +88,11 @@ export interface InventoryAssessment {
    * inventory may lack some machines.
    */
   readonly status: UpdateStatus;
-  /** One row per machine, with the worst status first. Guests that are not selected for patching come last. */
+  /** One row per machine, with open problems first, then by status. Other guests that are not selected for patching come last. */
   readonly rows: readonly AssessedRow[];
   readonly totals: InventoryTotals;
+  /** All open problems, including those of what has no row, such as a certificate. */
+  readonly problems: readonly MachineProblem[];
 }
 
 /** Totals over the enrolled machines, which are the machines selected for patching. Only `notEnrolled` counts the other machines. */
@@ -103,15 +112,23 @@ export interface InventoryTotals {
  * Computes the update status of each machine and the overall totals. To cover only the machines that a user may see, filter the rows before
  * calling this function.
  */
-export function assessInventory(inventory: Pick<Inventory, 'rows' | 'guestListError'>, nowMs: number): InventoryAssessment {
-  const rows = inventory.rows.map((row) => assessInventoryRow(row, nowMs)).sort(compareWorstFirst);
+export function assessInventory(
+  inventory: Pick<Inventory, 'rows' | 'guestListError'>,
+  nowMs: number,
+  problems: readonly MachineProblem[] = [],
+): InventoryAssessment {
+  const rows = inventory.rows.map((row) => addProblems(assessInventoryRow(row, nowMs), problems)).sort(compareWorstFirst);
   const enrolled = rows.filter(({ row }) => row.enrolled);
-  const worst = enrolled[0]?.status ?? 'unknown';
+  const worst = applyProblems(
+    [...enrolled].sort((a, b) => getRowRank(a) - getRowRank(b))[0]?.status ?? 'unknown',
+    problems.filter(isWatched),
+  );
   const mayLackRows = inventory.guestListError !== undefined;
   const countRows = (matches: (assessed: AssessedRow) => boolean) => enrolled.filter(matches).length;
   return {
     status: mayLackRows && getRank(worst) > getRank('unknown') ? 'unknown' : worst,
     rows,
+    problems,
     totals: {
       enrolled: enrolled.length,
       notEnrolled: rows.length - enrolled.length,
@@ -122,6 +139,29 @@ export function assessInventory(inventory: Pick<Inventory, 'rows' | 'guestListEr
       skipped: countRows(({ row }) => row.skipReason !== undefined && row.drainedSinceMs === undefined),
     },
   };
+}
+
+export function isProblemOfRow({ machine, vmid }: MachineProblem, row: InventoryRow): boolean {
+  return vmid === undefined ? machine === row.title : vmid === row.vmid;
+}
+
+export function isWatched({ isUnwatched }: MachineProblem): boolean {
+  return isUnwatched !== true;
+}
+
+function addProblems(assessed: AssessedRow, all: readonly MachineProblem[]): AssessedRow {
+  const problems = all.filter((problem) => isProblemOfRow(problem, assessed.row));
+  return problems.length === 0 ? assessed : { ...assessed, problems, status: applyProblems(assessed.status, problems) };
+}
+
+/** A lesser problem only rules out the all-clear, so that it never hides a pending security update. */
+function applyProblems(status: UpdateStatus, problems: readonly MachineProblem[]): UpdateStatus {
+  if (status !== 'got-worse' && problems.some(({ kind }) => kind === 'damage')) return 'needs-repair';
+  return status === 'up-to-date' && problems.length > 0 ? 'open-problem' : status;
+}
+
+export function needsAttention({ row, status, problems = [] }: AssessedRow): boolean {
+  return row.enrolled ? status !== 'up-to-date' : problems.some(isWatched);
 }
 
 export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRow {
@@ -232,8 +272,8 @@ function getRank(status: UpdateStatus): number {
 }
 
 /** Returns true if `upgrade: command` is all that keeps the machine from being up to date. Nobody can act on that. */
-export function isOnlyUntracked({ status, isCommandOnly, needsRestart, row }: AssessedRow): boolean {
-  return isCommandOnly === true && status === 'unknown' && needsRestart !== true && row.skipReason === undefined;
+export function isOnlyUntracked({ status, isCommandOnly, needsRestart, row, problems }: AssessedRow): boolean {
+  return isCommandOnly === true && status === 'unknown' && needsRestart !== true && row.skipReason === undefined && problems === undefined;
 }
 
 /** A status that is unknown for good must not hide the machines that need attention, but it still rules out an all-clear. */
@@ -245,6 +285,7 @@ const kindOrder: readonly InventoryRow['kind'][] = ['node', 'machine', 'guest'];
 
 function compareWorstFirst(a: AssessedRow, b: AssessedRow): number {
   return (
+    Number(b.problems !== undefined) - Number(a.problems !== undefined) ||
     Number(b.row.enrolled) - Number(a.row.enrolled) ||
     getRowRank(a) - getRowRank(b) ||
     (b.lastKnownCounts?.security ?? 0) - (a.lastKnownCounts?.security ?? 0) ||

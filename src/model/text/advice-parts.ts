@@ -5,14 +5,15 @@
  * result. In advice, a command from the configuration must be quoted with `posixQuoteAll` and follow the words `by running:`.
  */
 import { findCommandSpans } from './find-commands.ts';
+import { isDestructiveCommand } from './destructive-commands.ts';
 
 export interface AdvicePart {
   readonly kind: 'prose' | 'command';
   readonly text: string;
 }
 
-/** A message that also states a cause begins its advice with one of these labels. What precedes them may quote another program. */
-const adviceLabelPattern = /\b(?:next|by hand|undo it with): /;
+/** A message that also states a cause begins its advice with a label or a kept copy. What precedes them may quote another program. */
+const adviceLabelPattern = /\b(?:[Nn]ext|by hand|undo it with): |\b(?:snapshot \S+|its backup) was kept\b/;
 
 /** Splits a text that is all advice. The punctuation that only separates a command from its sentence is left out. */
 export function splitAdvice(advice: string): readonly AdvicePart[] {
@@ -27,6 +28,16 @@ export function splitLabelledAdvice(message: string): readonly AdvicePart[] {
 /** Lists the commands that the advice asks the reader to run, in their order. */
 export function listAdviceCommands(advice: string): readonly string[] {
   return splitAdvice(advice).flatMap(({ kind, text }) => (kind === 'command' ? [text] : []));
+}
+
+/** Puts words between a destructive command and the commands next to it, so that they do not form a block to paste. */
+export function separateDestructiveCommands(parts: readonly AdvicePart[]): readonly AdvicePart[] {
+  return parts.flatMap((part, index): AdvicePart[] => {
+    const previous = parts[index - 1];
+    if (part.kind !== 'command' || previous?.kind !== 'command') return [part];
+    if (isDestructiveCommand(part.text)) return [{ kind: 'prose', text: 'then (this cannot be undone):' }, part];
+    return isDestructiveCommand(previous.text) ? [{ kind: 'prose', text: 'once that has succeeded:' }, part] : [part];
+  });
 }
 
 function splitFrom(text: string, adviceStart: number): readonly AdvicePart[] {

@@ -26,6 +26,8 @@ import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { renderCollapsibleHtml, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';
 import { renderRunTimelineHtml } from './timeline.ts';
+import { renderAdvice, renderAdviceParts, renderLabelledAdvice } from './advice.ts';
+import { splitAdvice, splitLabelledAdvice } from '../../model/text/advice-parts.ts';
 
 /** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
@@ -105,7 +107,7 @@ function renderPauseNote(report: RunReport): SafeHtml {
   const rows = listPauseDetails(paused, down, drained).map(
     ([name, text]) =>
       markup`<dt>${capitalizeSentence(name)}</dt>
-        <dd>${text}</dd>`,
+        <dd>${name === 'next' ? renderAdvice(text) : text}</dd>`,
   );
   return markup`<section class="note ${getReportTone(report)}" aria-labelledby="paused-title">
     <h2 id="paused-title">${formatPauseTitle(paused)}</h2>
@@ -127,7 +129,7 @@ function renderReportSection({ id, title, tables, note, empty }: ReportSection):
 }
 
 function renderReportTable({ caption, columns, rows, summary, isFolded, footnote: below = '' }: ReportTable): SafeHtml {
-  const cells = rows.map((row) => row.map((cell, index) => renderCell(cell, columns[index]?.kind === 'long')));
+  const cells = rows.map((row) => row.map((cell, index) => renderCell(cell, columns[index]?.kind)));
   const whole = renderHtmlTable(
     caption,
     columns.map(({ title, kind }) => ({ title, isNumeric: kind === 'figures' })),
@@ -136,10 +138,15 @@ function renderReportTable({ caption, columns, rows, summary, isFolded, footnote
   return markup`${summary === undefined ? whole : renderCollapsibleHtml(summary, isFolded !== true, whole)}${below === '' ? emptyHtml : markup`<p class="soft">${below}</p> `}`;
 }
 
-function renderCell(cell: ReportCell, isLong: boolean): SafeHtml | string {
-  if (typeof cell === 'string') return isLong ? markup`<span class="why">${cell}</span>` : cell;
+function renderCell(cell: ReportCell, kind: ReportTable['columns'][number]['kind']): SafeHtml | string {
+  if (typeof cell === 'string') {
+    if (kind === 'long') return markup`<span class="why">${renderLabelledAdvice(cell)}</span>`;
+    const parts = (kind === 'advice' ? splitAdvice : splitLabelledAdvice)(cell);
+    return parts.some((part) => part.kind === 'command') ? markup`<span>${renderAdviceParts(parts)}</span>` : cell;
+  }
   return markup`<span>${cell.map((part) => {
     if (typeof part === 'string') return markup`${part} `;
+    if (part.as === 'advice') return renderAdvice(part.text);
     if (part.as === 'line') return markup`<span class="way">${part.text}</span>`;
     return part.as === 'code' ? markup`<code>${part.text}</code> ` : markup`<span class="tag ${part.as}">${part.text}</span> `;
   })}</span>`;

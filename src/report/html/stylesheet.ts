@@ -44,6 +44,7 @@ tbody tr + tr > * { border-top: 1px solid var(--line); }
 .why { display: inline-block; min-width: 15rem; }
 code { font-family: ui-monospace, "SF Mono", "DejaVu Sans Mono", Menlo, Consolas, monospace; font-size: .86em; }
 code { overflow-wrap: anywhere; }
+code.command { display: block; margin: .2rem 0; user-select: all; }
 .way { display: block; } .way + .way { margin-top: .15rem; }
 details { margin: .9rem 0; } summary { margin-bottom: .6rem; cursor: pointer; color: var(--accent); }
 .lanes { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: .45rem .9rem; align-items: center; padding: 1rem 1.1rem; border: 1px solid var(--line); border-radius: .6rem; background: var(--card); }

@@ -22,7 +22,7 @@ export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 /** The HTML report shows this text as a coloured tag, as code, or on a line of its own. */
 export interface StyledText {
   readonly text: string;
-  readonly as: ReportStatusColour | 'code' | 'line';
+  readonly as: ReportStatusColour | 'code' | 'line' | 'advice';
 }
 
 export type ReportCell = string | readonly (string | StyledText)[];
@@ -367,7 +367,7 @@ function buildChangesSection(report: RunReport): ReportSection {
   const describeOpenChange = (byHand = ''): ReportCell =>
     report.outcome === 'drained'
       ? [{ text: 'in place until undrain', as: 'soft' }]
-      : [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand, as: 'code' }];
+      : [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand, as: 'advice' }];
   const rows = temporaryChanges.map(({ what, takenAtMs, returnedAtMs, detail, byHand }): readonly ReportCell[] => [
     what,
     formatTimeOfDay(takenAtMs),

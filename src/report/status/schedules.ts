@@ -12,6 +12,8 @@ import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../terminal/time-format.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { isSkipReported, isTurnReported } from './repeated-problems.ts';
 
 export interface ScheduleProblem {
   readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'stale' | 'not patched' | 'left out';
@@ -33,10 +35,12 @@ export function describeQueuedStart(dueAtMs: number): string {
   return `the start of ${formatDateTime(dueAtMs)} waits for the unfinished run, unless it expires first`;
 }
 
-/** Lists what keeps the schedule from running or from patching a machine. The most direct cause comes first. */
-export function listScheduleProblems(status: ScheduleStatus, nowMs: number): readonly ScheduleProblem[] {
+/** Lists what keeps the schedule from running or from patching a machine, apart from the open problems. The most direct cause comes first. */
+export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open: readonly MachineProblem[]): readonly ScheduleProblem[] {
   const { name, heldUpBy, notStarted, missesWindow, lastRun, staleAtMs = 0 } = status;
-  const unpatched = lastRun?.unpatched ?? [];
+  const unpatched =
+    lastRun?.unpatched?.filter(({ subject }) => !isSkipReported(open, subject) && !isTurnReported(open, subject, lastRun.run)) ?? [];
+  const hasFault = lastRun?.unpatched?.some(({ preventsSuccess }) => preventsSuccess) === true;
   const problems: ScheduleProblem[] = [];
   if (heldUpBy !== undefined)
     problems.push({ kind: 'held up', text: `no run starts during ${describeHoldingRun(heldUpBy)}`, advice: getHoldUpAdvice(heldUpBy) });
@@ -67,7 +71,8 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number): rea
     problems.push({
       kind: 'stale',
       text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
-      advice: problems.length > 0 || lastRun?.outcome === 'paused' ? '' : `to catch up: proxroll run${formatScheduleOption(name)}`,
+      advice:
+        problems.length > 0 || hasFault || lastRun?.outcome === 'paused' ? '' : `to catch up: proxroll run${formatScheduleOption(name)}`,
     });
   return [
     ...problems,
@@ -100,6 +105,7 @@ export function formatScheduleStatus(
   { width }: TextOutputOptions,
   isTimerKnown = true,
   showsNextRun = true,
+  open: readonly MachineProblem[] = [],
 ): string {
   const { name, queuedSinceMs, nextRunAtMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
   const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
@@ -129,6 +135,6 @@ export function formatScheduleStatus(
       ? []
       : line('last success', lastSuccessAtMs === undefined ? 'none yet' : formatDateTime(lastSuccessAtMs))),
     ...(requiresApproval ? approvalLines : []),
-    ...listScheduleProblems(status, nowMs).flatMap((problem) => [...line(problem.kind, problem.text), ...advice(problem.advice)]),
+    ...listScheduleProblems(status, nowMs, open).flatMap((problem) => [...line(problem.kind, problem.text), ...advice(problem.advice)]),
   ].join('\n');
 }

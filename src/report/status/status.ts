@@ -34,21 +34,31 @@ import { listSkippedMachines } from '../../engine/journal/skipped-machines.ts';
 import { getDrainStatus } from './drain-status.ts';
 import { getRunOutcome } from '../../engine/journal/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { isNoteReported, isSkipReported, isTurnReported } from './repeated-problems.ts';
+
+/** With at least this many open problems, an ended run lists only the other machines. `proxroll report` has them all. */
+const minProblemsForBriefRun = 3;
 
 /**
  * Formats the status for the terminal. The text ends with a newline.
  *
  * @param earlierRuns - The runs from which the end is estimated.
+ * @param problems - The open problems that stand above this text, which does not repeat them.
  */
 export function formatRunStatus(
   state: RunState,
   nowMs: number,
   { width, colour }: TextOutputOptions,
   earlierRuns: readonly RunState[] = [],
+  problems: readonly MachineProblem[] = [],
 ): string {
   const colourize = createColourizer(colour);
-  const rows = buildMachineStatusRows(state);
-  const skipped = listSkippedMachines(state).filter((skipped) => !isSkippedAsUpToDate(skipped));
+  const omitted = isRunOver(state) && problems.length >= minProblemsForBriefRun ? problems : [];
+  const rows = buildMachineStatusRows(state).filter(({ node }) => !isTurnReported(omitted, node, state.run));
+  const skipped = listSkippedMachines(state).filter(
+    (skip) => !isSkippedAsUpToDate(skip) && !isNoteReported(problems, skip.subject, skip.why) && !isSkipReported(omitted, skip.subject),
+  );
   const nameWidth =
     Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
   const headline = formatRunHeadline(state, nowMs);
@@ -65,7 +75,7 @@ export function formatRunStatus(
     ...(getRunOutcome(state) !== 'running' || rows.length === 0 ? [] : formatProgressLines(state, rows, nowMs, earlierRuns, width)),
     ...(rows.length === 0 ? [] : ['']),
     ...rows.flatMap((row, index) => [
-      ...wrapWithIndent(`  ${padToWidth(row.node, nameWidth)}`, formatMachineRow(row, state, nowMs), width),
+      ...wrapWithIndent(`  ${padToWidth(row.node, nameWidth)}`, formatMachineRow(row, state, nowMs, problems), width),
       ...(state.phase === 'running'
         ? []
         : listMachineDetails(row, rows[index - 1], state).flatMap((text) => wrapWithIndent(' '.repeat(nameWidth + 2), text, width))),
@@ -74,12 +84,14 @@ export function formatRunStatus(
       'not planned',
       skipped.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, nameWidth)}`, why, width)),
     ),
-    ...formatClosingNotes(state, width),
+    ...formatClosingNotes(state, problems, width),
     ...formatTitledBlock(
       'warnings',
-      omitRepeatedWarnings(state.warnings).flatMap(({ subject, headline, advice }) =>
-        wrapWithIndent('  ', `${subject}: ${headline}${advice === '' ? '' : `; next: ${advice}`}`, width),
-      ),
+      omitRepeatedWarnings(state.warnings)
+        .filter(({ subject, headline }) => !isNoteReported(problems, subject, headline))
+        .flatMap(({ subject, headline, advice }) =>
+          wrapWithIndent('  ', `${subject}: ${headline}${advice === '' ? '' : `; next: ${advice}`}`, width),
+        ),
     ),
     ...formatPauseBlock(state, width),
     // The commands that undo the changes by hand would end the maintenance without any check. `proxroll changes` still lists them.
@@ -102,15 +114,17 @@ function formatProgressLines(
 }
 
 /** Lists the machines that needed no changes, skipped updates, fixed CVEs, the downtime of guests and any health problems. */
-function formatClosingNotes(state: RunState, width: number): readonly string[] {
-  const upToDate = formatUpToDateMachines({ skippedMachines: listSkippedMachines(state) });
+function formatClosingNotes(state: RunState, problems: readonly MachineProblem[], width: number): readonly string[] {
+  const skippedMachines = listSkippedMachines(state).filter(({ subject }) => problems.every(({ machine }) => machine !== subject));
+  const upToDate = formatUpToDateMachines({ skippedMachines });
+  const unhealthy = (state.unhealthy ?? []).filter(({ subject, problem }) => !isNoteReported(problems, subject, problem));
   const texts = [
     ...(upToDate === '' ? [] : [upToDate]),
     ...listSkippedUpdatesOfPlannedMachines(state.plan).map(({ subject, why }) => `${subject}: ${why}`),
     ...summarizeCveResults(state.cves),
     ...(isRunOver(state) ? formatGuestDowntimes(state) : []),
     // A cancelled run lists its health problems among its warnings.
-    ...(state.phase === 'abandoned' ? [] : (state.unhealthy ?? []).map(formatHealthProblem)),
+    ...(state.phase === 'abandoned' ? [] : unhealthy.map(formatHealthProblem)),
   ];
   return texts.length === 0 ? [] : ['', ...texts.flatMap((text) => wrapWithIndent('', text, width))];
 }
@@ -130,9 +144,16 @@ export function getRunStatusColour(state: RunState): TerminalColour {
   return outcomeColours[getRunOutcome(state)];
 }
 
-function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number): string {
+function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number, problems: readonly MachineProblem[]): string {
   const { outcome, step, stepStartedAtMs } = row;
-  if (outcome !== 'working' || step === undefined) return formatMachineResult(getMachineResult(row, state), row.tookMs);
+  if (outcome !== 'working' || step === undefined) {
+    const result = getMachineResult(row, state);
+    const remaining = isTurnReported(problems, row.node, state.run)
+      ? []
+      : result.remaining.filter((note) => !isNoteReported(problems, row.node, note));
+    const pointer = remaining.length < result.remaining.length ? ['see its open problem'] : [];
+    return formatMachineResult({ ...result, remaining: [...remaining, ...pointer] }, row.tookMs);
+  }
   const guests = row.guests === 0 ? '' : `; ${row.guestsMoved} of ${pluralize(row.guests, 'guest')} moved`;
   const since =
     stepStartedAtMs === undefined ? '' : ` for ${formatDuration(getDurationExcludingPausesMs(stepStartedAtMs, nowMs, state.pauses))}`;

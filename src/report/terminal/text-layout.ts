@@ -1,5 +1,5 @@
 /** Wraps, indents and truncates plain text for a terminal of a given width. */
-import { splitAdvice, splitLabelledAdvice, type AdvicePart } from '../../model/text/advice-parts.ts';
+import { separateDestructiveCommands, splitAdvice, splitLabelledAdvice, type AdvicePart } from '../../model/text/advice-parts.ts';
 import { findCommandSpans } from '../../model/text/find-commands.ts';
 import { secretPlaceholder } from '../../model/text/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -51,12 +51,15 @@ export function wrapAdvice(prefix: string, advice: string, width: number): reado
   return layOutParts(prefix, splitAdvice(toSingleLine(advice)), width);
 }
 
-function layOutParts(prefix: string, parts: readonly AdvicePart[], width: number): readonly string[] {
+export function layOutParts(prefix: string, parts: readonly AdvicePart[], width: number): readonly string[] {
   const indent = ' '.repeat(getDisplayWidth(prefix));
   const wrap = (text: string) => wrapText(text, Math.max(20, width - indent.length));
-  const lines = parts.flatMap(({ kind, text }) => {
+  const lines = separateDestructiveCommands(parts).flatMap(({ kind, text }) => {
     if (kind === 'prose') return wrap(text);
-    return [`  ${text}`, ...(text.includes(secretPlaceholder) ? wrap(`(replace ${secretPlaceholder} with the real value first)`) : [])];
+    return [
+      `  ${toSingleLine(text)}`,
+      ...(text.includes(secretPlaceholder) ? wrap(`(replace ${secretPlaceholder} with the real value first)`) : []),
+    ];
   });
   const indented = lines.map((line) => `${indent}${line}`);
   if (parts[0]?.kind !== 'command') return [`${prefix}${lines[0] ?? ''}`, ...indented.slice(1)];

@@ -2,26 +2,28 @@
 import { formatScheduleNames } from '../../model/run/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
-import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import type { AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { formatDrainNote, formatUpdateCounts } from './overview.ts';
+import { formatDrainNote, formatUpdateCounts, listStatusLabels } from './overview.ts';
 import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/cluster/kernel-pin.ts';
 import { formatWithholding } from '../../model/packages/rejection-text.ts';
+import { isWorsening } from '../../model/records/machine-record.ts';
+import { isNoteReported } from '../status/repeated-problems.ts';
 
 /** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
 export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: TextOutputOptions): string {
-  const { row, status, counts } = assessed;
+  const { row, counts } = assessed;
   const updates = [...(row.reading?.updates ?? [])].sort((a, b) => updateClasses.indexOf(a.class) - updateClasses.indexOf(b.class));
   const formatEntries = (entries: readonly (readonly [string, string])[]) =>
     entries.flatMap(([name, text]) => wrapWithIndent(`  ${name}: `, text, width));
   const inactiveFixes = row.cveFixes.filter(({ state }) => state === 'installed');
   return [
-    `${createColourizer(colour)('bold', row.title)}: ${updateStatusLabels[status]}`,
+    `${createColourizer(colour)('bold', row.title)}: ${listStatusLabels(assessed).join('; ')}`,
     ...listFacts(assessed).flatMap(([label, text]) =>
       text === '' ? [] : (label === 'fix' ? wrapAdvice : wrapWithIndent)(`  ${label.padEnd(15)}`, text, width),
     ),
@@ -43,8 +45,11 @@ function listFacts({
   needsRestart,
   isOutOfSupport,
   kernelPin,
+  problems = [],
 }: AssessedRow): readonly (readonly [string, string])[] {
   const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
+  const worsening = problems.some(({ kind }) => isWorsening(kind)) ? undefined : row.worsening;
+  const neverPatched = problems.length === 0 ? 'not by proxroll' : 'no successful update on record';
   const supportEndsOn = release?.supportEndsOn;
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
   const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
@@ -65,7 +70,7 @@ function listFacts({
     ['updates', counts === undefined ? 'unknown' : counts.pending === 0 ? 'none' : formatUpdateCounts(counts)],
     ['restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
     ['kernel', kernelPin === undefined ? '' : `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],
-    ['health', row.worsening === undefined ? '' : describeWorsening(row.worsening)],
+    ['health', worsening === undefined ? '' : describeWorsening(worsening)],
     ['rejected', reading?.rejectedVersions === undefined ? '' : `still in use: ${reading.rejectedVersions.join(', ')}`],
     ['why unknown', whyUnknown ?? ''],
     ['on hold', reading?.heldPackages.join(', ') ?? ''],
@@ -73,12 +78,12 @@ function listFacts({
     ['not selected', leftOut.join(', ')],
     ['inspected', reading === undefined ? 'never' : formatDateTime(reading.readAtMs)],
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
-    ['last patched', lastPatchedAtMs === undefined ? 'not by proxroll' : formatDateTime(lastPatchedAtMs)],
+    ['last patched', lastPatchedAtMs === undefined ? neverPatched : formatDateTime(lastPatchedAtMs)],
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['next run', skipReason === undefined ? included : `skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
-    ['fix', row.worsening === undefined ? '' : formatWorseningAdvice(row.name)],
-    ['fix', skipReason?.fix ?? ''],
+    ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
+    ['fix', skipReason === undefined || isNoteReported(problems, row.title, skipReason.why) ? '' : (skipReason.fix ?? '')],
   ];
 }
 

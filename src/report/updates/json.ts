@@ -2,14 +2,15 @@
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { assessInventory, type AssessedRow, type InventoryAssessment } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
 
 export function buildUnknownInventoryJson(why: string) {
   return { status: 'unknown' as const, why };
 }
 
 /** Builds the summary that `status --json` includes. */
-export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs: number) {
-  return stored.known ? buildSummary(stored.value, assessInventory(stored.value, nowMs)) : buildUnknownInventoryJson(stored.why);
+export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs: number, problems: readonly MachineProblem[]) {
+  return stored.known ? buildSummary(stored.value, assessInventory(stored.value, nowMs, problems)) : buildUnknownInventoryJson(stored.why);
 }
 
 /**

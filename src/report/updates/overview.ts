@@ -3,6 +3,7 @@ import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, type Inventory } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
+  isWatched,
   updateStatusLabels,
   type AssessedRow,
   type InventoryAssessment,
@@ -21,11 +22,20 @@ import { describeKernelPin, formatKernelPinAge } from '../../model/cluster/kerne
 import type { PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates } from '../../model/packages/rejection-text.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { getProblemLabel } from '../status/open-problems.ts';
+import { isNoteReported } from '../status/repeated-problems.ts';
+import { isWorsening } from '../../model/records/machine-record.ts';
 
 /** Formats the short summary that `status` shows. */
-export function formatInventorySummary(stored: QueryResult<Inventory>, nowMs: number, options: TextOutputOptions): string {
+export function formatInventorySummary(
+  stored: QueryResult<Inventory>,
+  nowMs: number,
+  options: TextOutputOptions,
+  problems: readonly MachineProblem[] = [],
+): string {
   if (!stored.known) return formatHeadline(`unknown, because ${stored.why}`, 'yellow', options).join('\n');
-  const assessment = assessInventory(stored.value, nowMs);
+  const assessment = assessInventory(stored.value, nowMs, problems);
   return formatSummary(stored.value, assessment, nowMs, options, ' Details: proxroll updates').join('\n');
 }
 
@@ -72,7 +82,7 @@ export function formatInventoryOverview(
 
 function formatSummary(
   { refreshedAtMs, guestListError, rows }: Inventory,
-  { status, totals, rows: assessed }: InventoryAssessment,
+  { status, totals, rows: assessed, problems: open }: InventoryAssessment,
   nowMs: number,
   options: TextOutputOptions,
   hint = '',
@@ -84,6 +94,10 @@ function formatSummary(
     worsening === undefined ? [] : `${name} ${worsening.holdsKernel ? 'got' : 'may have got'} worse on kernel ${worsening.kernel}`,
   );
   const problems = [
+    ...countMachines(
+      new Set(open.flatMap((one) => (isWatched(one) && !isWorsening(one.kind) ? one.machine : []))).size,
+      'with an open problem',
+    ),
     ...worsened,
     ...countMachines(outOfSupport, 'out of support'),
     ...(updates.pending === 0 ? [] : [`${unknown === 0 ? '' : 'at least '}${formatUpdateCounts(updates)}`]),
@@ -103,7 +117,11 @@ function formatSummary(
   const isUpToDate = status === 'up-to-date' && worsened.length === 0;
   const verdict = isUpToDate ? `${pluralize(enrolled, 'machine')} up to date` : problems.join('; ') || updateStatusLabels[status];
   const others = notEnrolled === 0 ? '' : ` Not checked: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`;
-  const colour = isUpToDate ? 'green' : status === 'got-worse' || outOfSupport > 0 || updates.security > 0 ? 'red' : 'yellow';
+  const colour = isUpToDate
+    ? 'green'
+    : status === 'needs-repair' || status === 'got-worse' || outOfSupport > 0 || updates.security > 0
+      ? 'red'
+      : 'yellow';
   return formatHeadline(`${verdict}. ${formatCheckAge(refreshedAtMs, assessed, nowMs)}${others}${hint}`, colour, options);
 }
 
@@ -131,13 +149,21 @@ export function formatUpdateCounts({ pending, security, unclassified }: UpdateCo
   return `${pluralize(pending, 'update')} pending (${security} security${rest})`;
 }
 
-function formatCells({ row, status, counts, lastKnownCounts, dataAsOfMs }: AssessedRow, nowMs: number): readonly string[] {
+/** Names the machine's most serious problem, and then its update status if that says more. */
+export function listStatusLabels({ status, problems: [problem] = [] }: AssessedRow): readonly [string, ...string[]] {
+  if (problem === undefined) return [updateStatusLabels[status]];
+  const isImplied = status === 'needs-repair' || status === 'got-worse' || status === 'open-problem' || status === 'skipped';
+  return [getProblemLabel(problem), ...(isImplied ? [] : [updateStatusLabels[status]])];
+}
+
+function formatCells(assessed: AssessedRow, nowMs: number): readonly string[] {
+  const { row, counts, lastKnownCounts, dataAsOfMs } = assessed;
   const unknown = row.enrolled ? 'unknown' : '-';
   // Stale data can prove that updates are pending, but not that a machine is up to date, so a count of 0 is shown as unknown.
   const formatLowerBound = (count = 0) => (count === 0 ? unknown : `${count} or more`);
   return [
     row.title,
-    updateStatusLabels[status],
+    listStatusLabels(assessed)[0],
     counts === undefined ? formatLowerBound(lastKnownCounts?.pending) : `${counts.pending}`,
     counts === undefined
       ? formatLowerBound(lastKnownCounts?.security)
@@ -148,15 +174,24 @@ function formatCells({ row, status, counts, lastKnownCounts, dataAsOfMs }: Asses
   ];
 }
 
-function listRowNotes({ row, isOutOfSupport, whyUnknown, needsRestart, lastKnownCounts, kernelPin }: AssessedRow): readonly string[] {
+function listRowNotes({
+  row,
+  isOutOfSupport,
+  whyUnknown,
+  needsRestart,
+  lastKnownCounts,
+  kernelPin,
+  problems = [],
+}: AssessedRow): readonly string[] {
   const { release, reading, skipReason, drainedSinceMs } = row;
   const securitySinceMs = lastKnownCounts?.securitySinceMs;
   const leftOut = reading?.updates.filter(({ skippedByConfig }) => skippedByConfig).length ?? 0;
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
-  const isSkipExplained = skipReason !== undefined && whyUnknown?.endsWith(skipReason.why) === true;
+  const isSkipExplained =
+    skipReason !== undefined && (whyUnknown?.endsWith(skipReason.why) === true || isNoteReported(problems, row.title, skipReason.why));
   return [
-    ...(row.worsening === undefined ? [] : [describeWorsening(row.worsening)]),
+    ...(row.worsening === undefined || problems.some(({ kind }) => isWorsening(kind)) ? [] : [describeWorsening(row.worsening)]),
     ...(isOutOfSupport ? [`support for ${release?.name} ended ${formatSupportEnd(release ?? {})}`] : []),
     ...(whyUnknown === undefined ? [] : [whyUnknown]),
     ...(securitySinceMs === undefined ? [] : [`security updates pending since ${formatDay(securitySinceMs)}`]),

@@ -3,6 +3,7 @@ import { isUnscheduled, type Inventory, type InventoryRow, type UpdateReading } 
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from './permissions.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
 
 const hiddenReason = 'the reason is hidden from your account';
 
@@ -19,6 +20,27 @@ export function restrictInventory(inventory: QueryResult<Inventory>, permissions
     ...(guestListError === undefined ? {} : { guestListError: hiddenReason }),
     history: [],
   });
+}
+
+/** Keeps only the kind and the age of the problems that the account may see, because a cause can name any machine. */
+export function restrictProblems(
+  problems: readonly MachineProblem[],
+  inventory: QueryResult<Inventory>,
+  permissions: AccountPermissions,
+): readonly MachineProblem[] {
+  const isNode = (name: string): boolean => inventory.known && inventory.value.rows.some((row) => row.kind === 'node' && row.name === name);
+  return problems
+    .filter(({ machine, vmid }) =>
+      vmid === undefined ? isNode(machine) && mayAuditNode(permissions, machine) : mayAuditGuest(permissions, vmid),
+    )
+    .map(({ machine, vmid, kind, sinceMs, isUnwatched }) => ({
+      machine,
+      kind,
+      sinceMs,
+      summary: hiddenReason,
+      steps: [],
+      ...omitUndefined({ vmid, isUnwatched }),
+    }));
 }
 
 function mayAuditRow({ kind, name, vmid }: InventoryRow, permissions: AccountPermissions): boolean {

@@ -1,5 +1,4 @@
 /** Renders the small elements that several views share. */
-import { findCommandSpans } from '../../model/text/find-commands.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
@@ -8,22 +7,6 @@ export type Tone = 'good' | 'warn' | 'bad' | 'live' | 'neutral';
 
 export function renderBadge(tone: Tone, label: string): SafeHtml {
   return markup`<span class="badge ${tone}">${capitalizeSentence(label)}</span>`;
-}
-
-/** Sets the commands in advice apart from its prose, so that one click selects a whole command. */
-export function renderAdvice(advice: string): SafeHtml {
-  const spans = findCommandSpans(advice).filter(({ isMention }) => !isMention);
-  const parts = spans.map(
-    ({ start, end }, index) =>
-      markup`${renderProse(advice.slice(spans[index - 1]?.end ?? 0, start))}<code class="command">${advice.slice(start, end)}</code>`,
-  );
-  return markup`${parts}${renderProse(advice.slice(spans.at(-1)?.end ?? 0))}`;
-}
-
-/** Keeps the outer spaces, which `markup` would remove. */
-function renderProse(text: string): SafeHtml {
-  const space = markup` `;
-  return markup`${text.startsWith(' ') ? space : emptyHtml}${text}${text.endsWith(' ') ? space : emptyHtml}`;
 }
 
 interface Heading {
@@ -67,8 +50,10 @@ export function renderSmall(text: string | undefined): SafeHtml {
   return text === undefined || text === '' ? emptyHtml : markup`<small>${text}</small>`;
 }
 
-export function renderNote(tone: Tone, title: string, ...paragraphs: readonly (string | undefined)[]): SafeHtml {
-  const texts = paragraphs.flatMap((text) => (text === undefined || text === '' ? [] : markup`<p>${capitalizeSentence(text)}</p>`));
+export function renderNote(tone: Tone, title: string, ...paragraphs: readonly (string | SafeHtml | undefined)[]): SafeHtml {
+  const texts = paragraphs.flatMap((text) =>
+    text === undefined || text === '' ? [] : markup`<p>${typeof text === 'string' ? capitalizeSentence(text) : text}</p>`,
+  );
   return markup`<div class="note ${tone}"><b>${capitalizeSentence(title)}</b>${texts}</div>`;
 }
 

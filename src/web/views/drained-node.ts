@@ -11,7 +11,8 @@ import { formatMovedGuests, formatUndrainCommand, type DrainStatus } from '../..
 import { formatQuorumStatus } from '../../report/status/results.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
-import { formatAge, renderAdvice, renderHeading, renderTiles, type Tile } from './components.ts';
+import { formatAge, renderHeading, renderTiles, type Tile } from './components.ts';
+import { renderAdvice } from '../../report/html/advice.ts';
 
 export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: number): SafeHtml {
   const { cluster, node: ownNode, paused } = state;
@@ -37,7 +38,7 @@ export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: nu
     ${hasProblem ? markup`<p><b>${toSentence(paused?.headline)}</b></p>` : emptyHtml}
     <p>As of ${formatDateTime(paused?.atMs ?? sinceMs)}: ${paused?.evidence ?? ''}</p>
     ${paused?.votes === undefined ? emptyHtml : markup`<p class="soft">Quorum: ${formatQuorumStatus(paused.votes, paused.code)}</p>`}
-    <p class="advice">${hasProblem ? renderAdvice(toSentence(paused?.advice)) : markup`When your work is done, run <code>${formatUndrainCommand(node)}</code> on ${ownNode}.`}</p>
+    <p class="advice">${hasProblem ? renderAdvice(toSentence(paused?.advice)) : markup`When your work is done, run on ${ownNode}: <code class="command">${formatUndrainCommand(node)}</code>`}</p>
     ${renderTiles('phrases', tiles)}`;
 }
 

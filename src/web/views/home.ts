@@ -18,7 +18,7 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
   if (damaged !== undefined) {
     const title = `The journal of run ${damaged.run} is damaged`;
     const now = markup`${renderHeading({ tone: 'bad', status: 'action needed', context: '', title, subtitle: damaged.why })}
-      <p class="advice">To see the remaining temporary changes and how to recover, run <code>proxroll status</code></p>`;
+      <p class="advice">To see the remaining temporary changes and how to recover, run <code class="command">proxroll status</code></p>${renderOpenProblems(data)}`;
     return { ...emptyHomeSections, now };
   }
   const run = findUnfinishedDisplayedRun(data.stored);

@@ -3,6 +3,9 @@ import type { Inventory } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
   isOnlyUntracked,
+  isProblemOfRow,
+  isWatched,
+  needsAttention,
   updateStatusLabels,
   type AssessedRow,
   type InventoryAssessment,
@@ -14,6 +17,8 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { buildTableUrl } from '../table-selection.ts';
 import { formatAge, formatRoughDuration, renderHeading, renderNote, renderTiles, type Tile, type Tone } from './components.ts';
+import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { getProblemTone } from './open-problems.ts';
 
 export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 'rows'> {
   /** True if the account may see only part of the cluster, so rows and details have been removed. */
@@ -26,14 +31,16 @@ export type DisplayedInventory = QueryResult<AssessedInventory>;
 
 export function toDisplayedInventory(
   inventory: QueryResult<Inventory>,
+  problems: readonly MachineProblem[],
   nowMs: number,
   isRestricted: boolean,
   areRunsSuspended = false,
 ): DisplayedInventory {
-  return mapQueryResult(inventory, (value) => ({ ...value, ...assessInventory(value, nowMs), isRestricted, areRunsSuspended }));
+  return mapQueryResult(inventory, (value) => ({ ...value, ...assessInventory(value, nowMs, problems), isRestricted, areRunsSuspended }));
 }
 
-export const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
+const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
+  'needs-repair': 'bad',
   'got-worse': 'bad',
   'out-of-support': 'bad',
   'security-updates': 'bad',
@@ -45,9 +52,14 @@ export const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
   updates: 'live',
   drained: 'warn',
   skipped: 'neutral',
+  'open-problem': 'warn',
   'up-to-date': 'good',
   'not-enrolled': 'neutral',
 };
+
+export function getRowTone({ status, problems: [problem] = [] }: AssessedRow): Tone {
+  return problem === undefined ? tonesByStatus[status] : getProblemTone(problem);
+}
 
 /** @param cluster - The name of the cluster, if it is known and the account may see it. */
 export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: number, buttons: SafeHtml, cluster?: string): SafeHtml {
@@ -64,9 +76,11 @@ export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: num
     });
   }
   const { status, refreshedAtMs, guestListError } = inventory.value;
+  const problems = omitRepeatedProblems(inventory.value.problems).filter(isWatched);
+  const tone = isIncompleteByDesign(inventory.value) ? 'neutral' : tonesByStatus[status];
   const heading = renderHeading({
-    tone: isIncompleteByDesign(inventory.value) ? 'neutral' : tonesByStatus[status],
-    status: formatWorstStatus(inventory.value),
+    tone: problems.length === 0 || tone === 'bad' ? tone : 'warn',
+    status: problems.length === 0 ? formatWorstStatus(inventory.value) : pluralize(problems.length, 'open problem'),
     context: `Checked ${formatAge(refreshedAtMs, nowMs)}`,
     title: `${prefix}${formatHeadline(inventory.value)}`,
     buttons,
@@ -84,15 +98,16 @@ function formatWorstStatus({ status, rows, totals }: AssessedInventory): string 
   return `${updateStatusLabels[status]}${count === 0 || count === totals.enrolled ? '' : `: ${pluralize(count, 'machine')}`}`;
 }
 
-function formatHeadline({ status, rows, totals: { enrolled, notEnrolled }, isRestricted }: AssessedInventory): string {
+function formatHeadline({ status, rows, problems, totals: { enrolled, notEnrolled }, isRestricted }: AssessedInventory): string {
   const noun = notEnrolled === 0 ? 'machine' : 'enrolled machine';
   const scope = isRestricted ? ' that you can see' : '';
+  const affected = rows.filter((assessed) => assessed.row.enrolled && needsAttention(assessed) && !isOnlyUntracked(assessed)).length;
+  const others = problems.filter((problem) => isWatched(problem) && !rows.some(({ row }) => row.enrolled && isProblemOfRow(problem, row)));
+  const total = affected + new Set(others.map(({ machine }) => machine)).size;
+  if (total > affected) return `${pluralize(total, 'machine')}${scope} ${total === 1 ? 'needs' : 'need'} attention`;
   if (enrolled === 0) return `No machine${scope} is enrolled for patching`;
   if (status === 'up-to-date')
     return enrolled === 1 ? `The only ${noun}${scope} is up to date` : `All ${enrolled} ${noun}s${scope} are up to date`;
-  const affected = rows.filter(
-    (assessed) => assessed.row.enrolled && assessed.status !== 'up-to-date' && !isOnlyUntracked(assessed),
-  ).length;
   if (affected === 0) return 'The update status is incomplete';
   return `${affected} of ${pluralize(enrolled, noun)}${scope} ${affected === 1 ? 'needs' : 'need'} attention`;
 }

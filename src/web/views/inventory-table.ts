@@ -1,7 +1,7 @@
 /** Renders the table of all nodes, guests and machines. Sorting and filtering use links, so they also work without JavaScript. */
 import { formatScheduleNames } from '../../model/run/schedule-status.ts';
-import { isUnscheduled, type InventoryRow } from '../../model/inventory/inventory.ts';
-import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import { isUnscheduled } from '../../model/inventory/inventory.ts';
+import type { AssessedRow } from '../../model/inventory/status.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import {
   buildTableUrl,
@@ -17,8 +17,10 @@ import { formatAge, formatRoughDuration, renderBadge, renderSmall } from './comp
 import { renderCveAnswer } from './cve-answer.ts';
 import { renderMachineLink } from './machine-link.ts';
 import { renderFilters, renderPager, renderSearchForm } from './table-controls.ts';
-import { tonesByStatus, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
+import { getRowTone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
 import { formatKernelPinAge } from '../../model/cluster/kernel-pin.ts';
+import { listStatusLabels } from '../../report/updates/overview.ts';
+import { isNoteReported } from '../../report/status/repeated-problems.ts';
 
 /** The table shows ages, so an open page fetches it again this often even if the inventory has not changed. */
 const maxTableAgeMs = 5 * 60_000;
@@ -52,7 +54,7 @@ const columns: readonly (readonly [TableColumn, string, TableSelection['order']]
 /** Returns a text that changes whenever an open page should fetch the table again. */
 export function getInventoryTableVersion(inventory: DisplayedInventory, nowMs: number): string {
   return inventory.known
-    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${Math.floor(nowMs / maxTableAgeMs)}`
+    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${inventory.value.problems.length}-${Math.floor(nowMs / maxTableAgeMs)}`
     : 'none';
 }
 
@@ -106,27 +108,29 @@ function renderColumnHeader([sort, label, firstOrder]: (typeof columns)[number],
 const notApplicable = markup`<span class="soft">&ndash;</span>`;
 
 function renderRow(assessed: AssessedRow, { areRunsSuspended }: AssessedInventory, nowMs: number): SafeHtml {
-  const { row, status, needsRestart, dataAsOfMs, kernelPin } = assessed;
+  const { row, needsRestart, dataAsOfMs, kernelPin } = assessed;
+  const [label, detail] = listStatusLabels(assessed);
   const unknown = row.enrolled ? markup`<span class="soft">unknown</span>` : notApplicable;
   const renderAge = (atMs: number | undefined) => (atMs === undefined ? notApplicable : formatAge(atMs, nowMs));
   const cells = [
-    markup`${renderBadge(tonesByStatus[status], updateStatusLabels[status])}${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
+    markup`${renderBadge(getRowTone(assessed), label)}${renderSmall(detail)}${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
     renderRelease(assessed, nowMs) ?? unknown,
     renderUpdateCount(assessed, unknown),
     renderSecurityCount(assessed, unknown, nowMs),
     needsRestart === undefined ? unknown : needsRestart ? markup`<b class="warn">needed</b>` : markup`<span class="soft">no</span>`,
     renderAge(row.lastPatchedAtMs),
     renderAge(dataAsOfMs),
-    renderNextRunCell(row, areRunsSuspended),
+    renderNextRunCell(assessed, areRunsSuspended),
   ];
   return markup`<tr><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
 }
 
-function renderNextRunCell(row: InventoryRow, areRunsSuspended: boolean): SafeHtml | string {
+function renderNextRunCell({ row, problems = [] }: AssessedRow, areRunsSuspended: boolean): SafeHtml | string {
   const { enrolled, skipReason, drainedSinceMs, reading, schedules } = row;
   if (!enrolled) return notApplicable;
   if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
-  if (skipReason !== undefined) return markup`<b class="warn">skipped</b> ${renderSmall(skipReason.why)}`;
+  if (skipReason !== undefined)
+    return markup`<b class="warn">skipped</b> ${renderSmall(isNoteReported(problems, row.title, skipReason.why) ? '' : skipReason.why)}`;
   if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
   if (areRunsSuspended) return markup`suspended ${renderSmall('until the drain ends')}`;
   const notes = [

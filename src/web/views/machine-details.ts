@@ -1,18 +1,21 @@
 /** Renders everything that the inventory knows about one machine, including its pending packages. */
 import { formatScheduleNames } from '../../model/run/schedule-status.ts';
 import { isUnscheduled, updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
-import { updateStatusLabels, type AssessedRow } from '../../model/inventory/status.ts';
+import type { AssessedRow } from '../../model/inventory/status.ts';
 import { describeKernelHold, describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { formatAge, formatRoughDuration, renderBadge, renderHeading, renderNote, renderSmall } from './components.ts';
-import { tonesByStatus } from './inventory-summary.ts';
+import { getRowTone } from './inventory-summary.ts';
 import { describeMachineKind } from './machine-link.ts';
 import { renderCves, renderLeftOutReason, renderPackageTable, renderUpdateClass, renderVersionChange } from './package-table.ts';
-import { formatDrainNote } from '../../report/updates/overview.ts';
+import { formatDrainNote, listStatusLabels } from '../../report/updates/overview.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/cluster/kernel-pin.ts';
+import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
+import { renderProblemCards } from './open-problems.ts';
+import { isWorsening } from '../../model/records/machine-record.ts';
 
 export function renderMachineDetails(
   assessed: AssessedRow,
@@ -21,14 +24,15 @@ export function renderMachineDetails(
   areRunsSuspended = false,
   actions = emptyHtml,
 ): SafeHtml {
-  const { row, status, whyUnknown, isCommandOnly } = assessed;
+  const { row, whyUnknown, isCommandOnly, problems = [] } = assessed;
   const facts = listFacts(assessed, isRestricted, nowMs, areRunsSuspended).map(
-    ([name, text]) => markup`<dt>${name}</dt><dd>${capitalizeSentence(text)}</dd>`,
+    ([name, text]) => markup`<dt>${name}</dt><dd>${renderLabelledAdvice(capitalizeSentence(text))}</dd>`,
   );
   return markup`<article>
-    ${renderHeading({ tone: tonesByStatus[status], status: updateStatusLabels[status], context: describeMachineKind(row), title: row.name || row.title })}
+    ${renderHeading({ tone: getRowTone(assessed), status: listStatusLabels(assessed).join('; '), context: describeMachineKind(row), title: row.name || row.title })}
+    ${renderProblemCards(problems, nowMs)}
     ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled && isCommandOnly !== true ? 'warn' : 'neutral', 'No current data', whyUnknown)}
-    ${renderWorsening(row, isRestricted)}
+    ${problems.some(({ kind }) => isWorsening(kind)) ? emptyHtml : renderWorsening(row, isRestricted)}
     <dl class="facts card">${facts}</dl>${actions}
     ${
       isRestricted
@@ -39,7 +43,7 @@ export function renderMachineDetails(
 
 function renderWorsening({ name, worsening }: InventoryRow, isRestricted: boolean): SafeHtml {
   if (worsening === undefined) return emptyHtml;
-  const details = `${capitalizeSentence(describeWorsening(worsening))}. ${describeKernelHold(worsening)} ${capitalizeSentence(formatWorseningAdvice(name))}`;
+  const details = markup`${capitalizeSentence(describeWorsening(worsening))}. ${describeKernelHold(worsening)} ${renderAdvice(capitalizeSentence(formatWorseningAdvice(name)))}`;
   const title = `It ${worsening.holdsKernel ? 'got' : 'may have got'} worse after its update`;
   return renderNote(worsening.holdsKernel ? 'bad' : 'warn', title, isRestricted ? 'The reason is hidden from your account' : details);
 }
@@ -55,7 +59,7 @@ function listFacts(
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [[label, `${pluralize(names.length, 'package')}${isRestricted ? '' : `: ${names.join(', ')}`}`] as const];
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
-  const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; ')}`;
+  const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; next: ')}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : `, but not restarted for this${isRestricted ? '' : `; next: ${advice}`}`;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
@@ -79,7 +83,9 @@ function listFacts(
     ...listPackages('On hold', reading?.heldPackages),
     ...listPackages('Rejected, but still in use', reading?.rejectedVersions),
     ['Restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
-    ...(kernelPin === undefined ? [] : [['Kernel', `${describeKernelPin(kernelPin)}; ${formatUnpinAdvice(row.name, kernelPin)}`] as const]),
+    ...(kernelPin === undefined
+      ? []
+      : [['Kernel', `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`] as const]),
     ['Last patched', lastPatchedAtMs === undefined ? 'no record' : formatTime(lastPatchedAtMs)],
     ['Data from', dataAsOfMs === undefined ? 'unknown' : formatTime(dataAsOfMs)],
     ...(drainedSinceMs === undefined ? [] : [['Maintenance', formatDrainNote(row.name, drainedSinceMs)] as const]),

@@ -54,7 +54,7 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
         ? markup`<h1>${describeRunPhase(markIfInterrupted(state, !isInterrupted))}</h1>
       ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`
         : renderRestrictedDrainedNode(drained, viewer.permissions),
-    machines: renderRunMachines(state, viewer.permissions),
+    machines: markup`${renderRestrictedOpenProblems(data, viewer.permissions)}${renderRunMachines(state, viewer.permissions)}`,
   };
 }
 
@@ -62,7 +62,7 @@ function renderRestrictedDrainedNode({ node, sinceMs }: DrainedNode, permissions
   const isVisible = mayAuditNode(permissions, node);
   return markup`<h1>${isVisible ? node : 'A node'} is drained for maintenance</h1>
     <p class="soft">It has been drained since ${formatDateTime(sinceMs)}. Scheduled runs are suspended until it is back in service.</p>
-    ${isVisible ? markup`<p class="advice">When the work is done, an administrator runs <code>${formatUndrainCommand(node)}</code></p>` : emptyHtml}${notice}`;
+    ${isVisible ? markup`<p class="advice">When the work is done, an administrator runs <code class="command">${formatUndrainCommand(node)}</code></p>` : emptyHtml}${notice}`;
 }
 
 export const restrictedPackagesView = markup`<h1>Package names are hidden from your account</h1>${notice}

@@ -29,6 +29,7 @@ import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notic
 import { describePlannedHook } from '../../model/run/hook.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
+import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
 
 const maxListedGuests = 3;
 
@@ -119,7 +120,7 @@ function renderBlockers(groups: ReturnType<typeof groupSimilarFindings>): SafeHt
 function renderFindingDetails([{ evidence, advice, fixes }, ...similar]: readonly [Finding, ...Finding[]]): SafeHtml {
   const suggestions = fixes ?? (advice === '' ? [] : [{ how: advice }]);
   return markup`${evidence === '' ? emptyHtml : markup`<p>${evidence}</p>`}
-    ${suggestions.map(({ how, lines = [] }) => markup`<p class="advice">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
+    ${suggestions.map(({ how, lines = [] }) => markup`<p class="advice">${renderAdvice(how)}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
     ${similar.length === 0 ? emptyHtml : markup`<p class="soft">Also affects: ${similar.map(({ subject }) => subject).join(', ')}</p>`}`;
 }
 
@@ -156,7 +157,7 @@ function renderTurnList(
   const lines = all.map(({ node, facts }) => {
     const ms = getDurationMs(node);
     const time = ms === undefined ? emptyHtml : markup`<span class="soft">about ${formatRoundedMinutes(ms)}</span>`;
-    return markup`<li><b>${node}</b>${time}${facts.map((fact) => markup`<p>${capitalizeSentence(fact)}</p>`)}</li>`;
+    return markup`<li><b>${node}</b>${time}${facts.map((fact) => markup`<p>${renderLabelledAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
   });
   const [shown, more] = [lines.slice(0, maxUnfoldedTurns), lines.slice(maxUnfoldedTurns)];
   return markup`<h2>${title}</h2>

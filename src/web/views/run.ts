@@ -14,13 +14,14 @@ import { buildClusterMap, type ClusterMap } from '../cluster-map.ts';
 import type { DisplayedRun, WebUiViewData } from '../page-data.ts';
 import { createCancelButton, renderButtons, type Button, type WebUiUser } from './buttons.ts';
 import { renderClusterMap } from './cluster-drawing.ts';
-import { renderAdvice, renderHeading, renderSmall, renderTiles, type Tile } from './components.ts';
+import { renderHeading, renderSmall, renderTiles, type Tile } from './components.ts';
 import type { HomePageSections } from './home-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from './plan-buttons.ts';
 import { getDrainStatus } from '../../report/status/drain-status.ts';
 import { renderWaitingSchedules } from './schedules.ts';
 import { renderDrainedNode } from './drained-node.ts';
+import { renderAdvice } from '../../report/html/advice.ts';
 
 /**
  * When the node that runs proxroll reboots, the proxroll service stops. The run still counts as active for this long, which gives

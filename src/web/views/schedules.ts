@@ -7,7 +7,8 @@ import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import type { ScheduleFacts } from '../schedule-facts.ts';
-import { formatAge, renderAdvice, renderBadge } from './components.ts';
+import { formatAge, renderBadge } from './components.ts';
+import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
 
 export function renderScheduleList({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
   const schedules = rootFacts?.schedules;
@@ -26,7 +27,7 @@ function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
     ${renderLastRun(schedule, nowMs)}
     ${problems.map(
       ({ kind, text, advice }) =>
-        markup`<p class="note warn"><b>${capitalizeSentence(kind)}:</b> ${text}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
+        markup`<p class="note warn"><b>${capitalizeSentence(kind)}:</b> ${renderLabelledAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
     )}</li>`;
 }
 

@@ -8,6 +8,7 @@ import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatDateTime, formatTimeOfDay } from '../../report/terminal/time-format.ts';
 import type { BackgroundRequest, WebUiViewData } from '../page-data.ts';
 import { renderNote } from './components.ts';
+import { renderAdvice, renderAdviceAsSentence } from '../../report/html/advice.ts';
 
 /** After the root helper has started the service, systemd may need this long to show it as active. */
 const serviceStartGraceMs = 5000;
@@ -42,7 +43,7 @@ export function renderRequest(data: WebUiViewData): SafeHtml {
   if (request === undefined) return emptyHtml;
   const { action, sinceMs, by, refusal } = request;
   const origin = `Requested by ${by} at ${formatTimeOfDay(sinceMs)}.`;
-  if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, refusal.advice, origin);
+  if (refusal !== undefined) return renderNote('bad', refusal.refused, refusal.evidence, renderAdviceAsSentence(refusal.advice), origin);
   if (isCheckRunning(data)) return markup`<p class="note live" data-pending><b>Checking for updates&hellip;</b> ${origin}</p>`;
   if (action === 'plan' && request.answeredAtMs === undefined)
     return markup`<p class="note live" data-pending><b>Planning a run for one machine&hellip;</b> ${origin}</p>`;
@@ -52,7 +53,7 @@ export function renderRequest(data: WebUiViewData): SafeHtml {
   return renderNote(
     'bad',
     'The proxroll service exited without starting a run',
-    'For the reason, run this on the node: journalctl -u proxroll',
+    renderAdvice('For the reason, run this on the node: journalctl -u proxroll'),
     origin,
   );
 }
@@ -75,6 +76,6 @@ function renderLastStart({ rootFacts, stored, isServiceActive }: WebUiViewData):
     .slice(0, maxListedFindings)
     .map(([{ subject: machine, headline, evidence, advice }, ...similar]) => {
       const machines = machine === 'cluster' ? '' : `${machine}${similar.length === 0 ? '' : ` and ${similar.length} more`}: `;
-      return markup`<li>${capitalizeSentence(`${machines}${headline}`, [machine])} <small>${[evidence, advice].filter(Boolean).join('; ')}</small></li>`;
+      return markup`<li>${capitalizeSentence(`${machines}${headline}`, [machine])} <small>${evidence}${evidence === '' || advice === '' ? '' : ';'} ${renderAdvice(advice)}</small></li>`;
     })}</ul>${groups.length > maxListedFindings ? markup`<p>And ${groups.length - maxListedFindings} more.</p>` : emptyHtml}</div>`;
 }

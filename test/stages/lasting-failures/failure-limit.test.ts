@@ -67,7 +67,9 @@ test('says every night how to restart a guest whose failing command keeps a fix 
   const site = await FailingSite.create([{ ...failing, pending: [{ ...fix, name: 'libssl3t64' }] }], 'update: update-app');
   await site.passNights(2);
   const status = await site.print('status');
-  const advice = /Open problem.*a restart is due \(the security fix for libssl3t64 is not in use\).*? proxroll (.*?) Updates:/.exec(status);
+  const advice = /Open problem.*a restart is due \(the security fix for libssl3t64 is not in use\).*? proxroll (.*?) run \d{8}-/.exec(
+    status,
+  );
   await site.program.runs([...(advice?.[1] ?? assert.fail(status)).split(' '), '--service']);
   await site.passNights(1);
   assert.doesNotMatch(await site.print('status'), /restart/);

@@ -1,0 +1,46 @@
+/** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
+import { isRemainingBackup } from '../model/records/guest-copy.ts';
+import { formatBackupRemoval } from '../stages/os-patching/clients/vzdump.ts';
+import type { CliActions } from './interfaces.ts';
+import type { CliSession } from './session.ts';
+import { listOpenProblems } from '../model/records/open-problems.ts';
+import type { MachineRecord } from '../model/records/machine-record.ts';
+import { getGuestCliTool } from '../model/guests/guest.ts';
+import { formatTitledBlock, wrapAdvice } from '../report/terminal/text-layout.ts';
+
+export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
+  const records = await actions.readMachineRecords();
+  const format = (advice: string): readonly string[] => wrapAdvice('  ', advice, session.textOptions().width);
+  const lines = [
+    ...formatTitledBlock('proxroll has left these snapshots. To delete one:', records.flatMap(listSnapshotRemovals).flatMap(format)),
+    ...formatTitledBlock(
+      'proxroll has left these backups. No retention removes a protected one. To delete one:',
+      records.flatMap(listBackupRemovals).flatMap(format),
+    ),
+  ];
+  if (lines.length > 0) session.print(lines.join('\n'));
+}
+
+/** The snapshots of a destroyed guest have gone with it. */
+function listSnapshotRemovals(record: MachineRecord): readonly string[] {
+  const { guest, isGone, copies = [] } = record;
+  if (guest === undefined || isGone === true) return [];
+  return copies.flatMap(({ name, backup, state }) =>
+    name === undefined || backup !== undefined || state === 'foreign'
+      ? []
+      : `${describeGuest(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
+  );
+}
+
+function listBackupRemovals(record: MachineRecord): readonly string[] {
+  return (record.copies ?? []).filter(isRemainingBackup).map(({ name = '', backup: { node } = { node: '' }, state }) => {
+    // A turn may have relied on the administrator's own backup.
+    const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
+    return `${describeGuest(record)}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;
+  });
+}
+
+function describeGuest(record: MachineRecord): string {
+  const mayNeedCopy = listOpenProblems([record]).some(({ kind }) => kind === 'damage' || kind === 'doubt' || kind === 'failure');
+  return `${record.title}${mayNeedCopy ? ', which has an open problem and may still need it' : ''}`;
+}

@@ -1,0 +1,122 @@
+/** Every view shows the same open problems, first and once. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
+import { auditor } from '../web/fake-proxmox-login.ts';
+import { getPageText } from '../web/page-text.ts';
+import { serveProgramPages } from '../web/program-pages.ts';
+import { createSiteWithFourProblems } from './four-problems.ts';
+
+const { program } = await createSiteWithFourProblems();
+const causes = ['sonarr.service has failed', 'toomanyrequests', 'mariadb.service has failed', '99 % full'];
+const count = (text: string, phrase: string): number => text.replaceAll(/\s+/g, ' ').split(phrase).length - 1;
+
+test('status begins with four problems, names each once, and fits into 40 lines', async () => {
+  const { out, exit } = await program.calls(['status']);
+  assert.equal(exit, 6);
+  assert.match(out, /^Open problem of ct 200 \(sonarr\): needs repair/);
+  assert.deepEqual(
+    causes.map((cause) => count(out, cause)),
+    [1, 1, 1, 1],
+    out,
+  );
+  assert.doesNotMatch(out, /nothing to do:.*sonarr/);
+  assert.ok(out.trimEnd().split('\n').length <= 40, out);
+});
+
+test('updates shows the problems in its table, and all steps for one machine', async () => {
+  const { out } = await program.calls(['updates']);
+  assert.deepEqual(
+    causes.map((cause) => count(out, cause)),
+    [1, 1, 1, 1],
+    out,
+  );
+  assert.match(out, /\(sonarr\) +needs repair[^]*\(docker\) +update failed[^]*\(adguard\) +up to date/);
+  const { out: details } = await program.calls(['updates', 'sonarr']);
+  assert.match(details, /needs repair[^]*\n +pct restore NEW_VMID/);
+  assert.doesNotMatch(details, /up to date|not by proxroll|docker/);
+  assert.match((await program.calls(['updates', 'docker', '--json'])).out, /"status": ?"open-problem"[^]*"kind": ?"failure"/);
+});
+
+test('changes lists exactly the snapshots that are left', async () => {
+  const { out } = await program.calls(['changes']);
+  const listed = [...out.matchAll(/^ +pct delsnapshot \d+ (\S+)$/gm)].map(([, name]) => name);
+  assert.equal(listed.length, 2);
+  assert.deepEqual(listed, program.world.guest(202).snapshots);
+});
+
+test('the problems reach the headline, the filter, the rows and the pages of the web UI', async (context) => {
+  const page = await serveProgramPages(program, { 'eve@pve': { '/vms/200': auditor } });
+  context.after(() => page.close());
+  const { body } = await page.get('/?show=attention');
+  const text = getPageText(body);
+  assert.deepEqual(
+    causes.map((cause) => count(text, cause)),
+    [1, 1, 1, 1],
+    text,
+  );
+  assert.match(
+    text,
+    /4 open problems .* 4 of 6 machines need attention .* Schedules .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair/,
+  );
+  assert.doesNotMatch(text, /Up to date/);
+  assert.match(body, /<summary>More steps<.*>pct restore /);
+  assert.match(getPageText((await page.get('/machines/guest/200')).body), /^ Needs repair .*sonarr.service has failed/);
+  for (const path of ['/', '/machines/guest/200']) {
+    const restricted = getPageText((await page.get(path, 'eve@pve')).body);
+    assert.match(restricted, /ct 200 \(sonarr\): needs repair/);
+    assert.doesNotMatch(restricted, /up to date|sonarr.service|pct restore|docker|4 open/i);
+  }
+});
+
+test('status names a doubt once, and an open page drops it when it is accepted', async (context) => {
+  const site = await NightlySite.create(
+    { 110: buildContainer('wiki', { pending: [securityFix] }) },
+    'guests.patch: { wiki: { snapshot: true } }',
+  );
+  const { world, disk } = site.program;
+  const services = ['cron.service', 'dbus.service', 'ssh.service'];
+  world.log.listen(({ event }) => {
+    if (event.type === 'package.changed') Object.assign(world.guest(110).inside ?? {}, { services, enabledServices: services });
+  });
+  await site.passNights();
+  const { out } = await site.program.calls(['status']);
+  assert.deepEqual([count(out, 'no longer exists'), count(out, '--accept')], [1, 1], out);
+  const page = await serveProgramPages(site.program);
+  context.after(() => page.close());
+  assert.equal(count((await page.get('/')).body, 'no longer exists'), 1);
+  await site.program.calls(['updates', '110', '--accept']);
+  for (const [path, text] of disk.files) await page.store.write(path, text, 'passing');
+  page.skip(10_000);
+  assert.doesNotMatch((await page.get('/')).body, /open problem|may be broken, since/);
+});
+
+for (const [cause, config] of [
+  ['a missing backup', 'backups: { newest: 2d }'],
+  ['a refused start', 'timer: approved-plans'],
+] as const)
+  test(`status fails once ${cause} has kept a schedule from patching, unless the cluster is on hold`, async () => {
+    const site = await NightlySite.create(
+      { 110: buildContainer('wiki', { pending: [securityFix] }) },
+      `guests.patch: { wiki: true }\n${config}`,
+    );
+    site.program.nextStartMs = Date.UTC(2026, 2, 6, 3);
+    const readExit = async (): Promise<number> => (await site.program.calls(['status'])).exit;
+    await site.passNights();
+    const first = await readExit();
+    await site.passNights(3);
+    assert.deepEqual([first, await readExit()], [0, 6]);
+    assert.equal((await site.program.calls(['hold', '--cluster'])).exit, 0);
+    assert.equal(await readExit(), 0);
+  });
+
+test('status does not fail for a schedule that a hold has made stale, even after that hold', async () => {
+  const site = await NightlySite.create({ 110: buildContainer('wiki') }, 'guests.patch: { wiki: true }');
+  await site.passNights();
+  await site.program.calls(['hold', '--cluster']);
+  await site.passNights(3);
+  await site.program.calls(['unhold', '--cluster']);
+  const { out, exit } = await site.program.calls(['status']);
+  assert.match(out, /stale:/);
+  assert.equal(exit, 0);
+});
