@@ -326,8 +326,8 @@ export interface CliActions {
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
   refreshInventory(): Promise<string | undefined>;
-  /** Ends the doubt about a machine. Returns false if its record cannot be changed now. */
-  acceptDoubt(title: string): Promise<boolean>;
+  /** Accepts a machine as it is. Returns false if its record cannot be changed now. */
+  acceptMachine(title: string): Promise<boolean>;
   /** Updates the inventory and the metrics file after a pause or a cancellation, without refreshing the package lists. */
   inspectAfterRun(): Promise<void>;
   /** Reads from the cluster lock whether this node has begun a drain that no journal accounts for. */

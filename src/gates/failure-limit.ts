@@ -2,7 +2,7 @@
 import { automaticRejectionAuthor, mayBeSecurityFix } from '../model/packages/failed-sets.ts';
 import { stripArchitecture, type PackageChange } from '../model/packages/package-set.ts';
 import type { Rejection } from '../model/packages/rejection.ts';
-import { findProblem, type MachineRecord, type TurnResult } from '../model/records/machine-record.ts';
+import { findDamagingTurn, type MachineRecord, type TurnResult } from '../model/records/machine-record.ts';
 
 /** An update that breaks every machine hits two of them. If it has worked somewhere, it may hit four. */
 export function getFailureLimit(hasPassedSomewhere: boolean): number {
@@ -62,7 +62,7 @@ export function findVersionsAtFailureLimit(
     const rejected = rejections
       .filter(({ automatic, by, machine }) => automatic === true && by === automaticRejectionAuthor && machine === String(guest?.vmid))
       .map(({ package: name, version }) => getVersionKey({ name, to: version }));
-    const installed = harmfulUpdate.isInstalled && findProblem(record, 'damage') !== undefined ? harmfulUpdate.versions : [];
+    const installed = harmfulUpdate.isInstalled && findDamagingTurn(record) !== undefined ? harmfulUpdate.versions : [];
     for (const version of new Set([...rejected, ...installed])) broken.set(version, [...(broken.get(version) ?? []), title]);
   }
   const passed = new Set(records.flatMap(({ harmfulUpdate }) => harmfulUpdate?.passedElsewhere ?? []));

@@ -1,25 +1,27 @@
 /** Decides which of proxroll's own snapshots and backups a guest keeps. */
 import type { SkipReason } from '../model/plan/plan.ts';
 import { isOwnCopy, type GuestCopy } from '../model/records/guest-copy.ts';
+import { listHeldCopies } from '../model/records/held-copies.ts';
+import type { MachineRecord } from '../model/records/machine-record.ts';
 
 const maxCopies = 2;
 
 /**
- * A guest keeps the copy that is held for a failure, and the newest. A free place goes to the copy from before an upgrade whose
+ * A guest keeps the copies that are held for a failure, and the newest. A free place goes to the copy from before an upgrade whose
  * restart is still to come.
  *
  * @param run - The current run. Its copy is the newest even if a clock was set back.
  * @param keepsSnapshot - With `snapshot: keep`, only the administrator deletes the newest snapshot of a failed update.
  */
-export function listSurplusCopies(copies: readonly GuestCopy[], run: string, keepsSnapshot = false): readonly GuestCopy[] {
+export function listSurplusCopies(record: MachineRecord, run: string, keepsSnapshot = false): readonly GuestCopy[] {
+  const { copies = [], copyBeforeRestart } = record;
   const own = copies.filter(isOwnCopy).sort((a, b) => Number(a.run === run) - Number(b.run === run) || a.atMs - b.atMs);
-  const wanted = [
-    own.find(({ heldFor }) => heldFor === 'failure'),
-    own.filter(({ isObsolete, backup }) => isObsolete !== true || (keepsSnapshot && backup === undefined)).at(-1),
-    own.find(({ heldFor }) => heldFor === 'restart'),
-  ];
-  const kept = [...new Set(wanted.filter((copy) => copy !== undefined))].slice(0, maxCopies);
-  return own.filter((copy) => !kept.includes(copy));
+  const newest = own
+    .filter(({ isObsolete, isReleased, backup }) => isObsolete !== true || (keepsSnapshot && backup === undefined && isReleased !== true))
+    .slice(-1);
+  const kept = new Set([...listHeldCopies(record).filter(isOwnCopy), ...newest]);
+  const isBeforeRestart = ({ name }: GuestCopy): boolean => name !== undefined && name === copyBeforeRestart;
+  return own.filter((copy) => !kept.has(copy) && !(isBeforeRestart(copy) && kept.size < maxCopies));
 }
 
 /**

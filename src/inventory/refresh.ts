@@ -10,7 +10,7 @@ import { runQueryList } from '../clients/core/query.ts';
 import { distroInfoQuery } from '../clients/linux/support-dates.ts';
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import { readInventory } from '../engine/inventory/inventory-file.ts';
-import { readHistoryWithRecentRuns, type MetricsHistory } from '../engine/journal/metrics-history.ts';
+import { readHistoryWithRecentRuns } from '../engine/journal/metrics-history.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../engine/steps/failures.ts';
@@ -30,6 +30,7 @@ import { addDrainToRow, findNodeInMaintenance } from './drained-node.ts';
 import { addWorseningToRow } from './worsened-nodes.ts';
 import { readPatchHistory } from '../stages/os-patching/withhold-updates.ts';
 import { listNodeVerdicts } from '../gates/open-damage.ts';
+import { findMachineRecord } from '../model/records/machine-record.ts';
 
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
@@ -71,7 +72,9 @@ export async function collectInventory(
   const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
     const stored = previousRows.get(getInventoryRowId(target.row));
     const previousRow = continuesInventoryRow(target.row, stored) ? stored : undefined;
-    const listed = addRunRecords(target.row, previousRow, history, listRefreshes);
+    const { kind, title } = target.row;
+    const dates = kind === 'node' ? history.nodes[title] : findMachineRecord(context.history.records, title)?.patchDates;
+    const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
     const isDrained = target.kind === 'node' && target.row.name === drainedNode;
     const limits = isDrained ? { fetchLists: false, fetchChangelogs: false } : {};
@@ -132,10 +135,9 @@ export function getInventoryRowStage({ kind, vmid }: InventoryRow, { config }: P
 function addRunRecords(
   row: InventoryRow,
   previous: InventoryRow | undefined,
-  history: MetricsHistory,
+  lastPatchedAtMs: number | undefined,
   listRefreshes: ReadonlyMap<string, PackageListRefreshAttempt>,
 ): InventoryRow {
-  const lastPatchedAtMs = (row.kind === 'node' ? history.nodes : history.machines)?.[row.title]?.patchedAtMs;
   const byRun = listRefreshes.get(row.title);
   const stored = previous?.lastListRefresh;
   const lastListRefresh = (byRun?.atMs ?? 0) > (stored?.atMs ?? 0) ? byRun : stored;

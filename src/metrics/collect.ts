@@ -38,6 +38,9 @@ import { getRunOutcome, markIfInterrupted } from '../engine/journal/outcome.ts';
 import type { RunOutcome } from '../model/run/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { isChangeInPlace } from '../model/run/temporary-change.ts';
+import type { MachineRecord } from '../model/records/machine-record.ts';
+import { listOpenProblems } from '../model/records/open-problems.ts';
+import { parseGuestTitle } from '../model/guests/guest-title.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -65,22 +68,16 @@ export function addClusterStateToMetricsHistory(
   return { ...before, nodes: Object.fromEntries(known) };
 }
 
-/**
- * Marks machines that were removed from the configuration or the cluster. Otherwise their metrics would remain, and alerts about them could
- * never resolve.
- */
-export function markRemovedMachinesInMetricsHistory(
-  before: MetricsHistory,
+/** Machines that were removed from the configuration or the cluster lose their series, or alerts about them could never resolve. */
+export function listRemovedMachines(
+  records: readonly MachineRecord[],
   { stages, config }: Pick<Runtime, 'stages' | 'config'>,
-  clusterState: ClusterState,
-): MetricsHistory {
-  if (before.machines === undefined) return before;
-  const named = new Map(stages.later.map((stage) => [stage.name, stage.listConfiguredMachines?.(config, clusterState)]));
-  const machines = Object.entries(before.machines).map(([machine, { gone, ...rest }]) => {
-    const isGone = named.get(rest.stage)?.includes(machine) === false || (named.get(rest.stage) === undefined && gone === true);
-    return [machine, { ...rest, ...(isGone ? { gone: true as const } : {}) }] as const;
-  });
-  return { ...before, machines: Object.fromEntries(machines) };
+  cluster?: ClusterState,
+): readonly string[] {
+  const named = new Map<string | undefined, readonly string[] | undefined>(
+    stages.later.map((stage) => [stage.name, cluster && stage.listConfiguredMachines?.(config, cluster)]),
+  );
+  return records.flatMap(({ title, patchDates }) => (named.get(patchDates?.stage)?.includes(title) === false ? title : []));
 }
 
 /** Records when each schedule was first seen, and forgets those that were removed. */
@@ -112,6 +109,8 @@ export function buildMetrics(
     web = 'auto',
     cluster,
     machines = [],
+    records,
+    removed = [],
     lastRun,
     isExecuting: isRunActive,
     nextRun: forecast,
@@ -121,6 +120,8 @@ export function buildMetrics(
     readonly web?: string;
     readonly cluster?: ClusterState;
     readonly machines?: readonly MachinePatchStatus[];
+    readonly records?: readonly MachineRecord[];
+    readonly removed?: readonly string[];
     readonly lastRun?: RunState;
     /** True if the most recent run is currently being executed by a proxroll process. */
     readonly isExecuting: boolean;
@@ -133,30 +134,45 @@ export function buildMetrics(
   );
   const names = cluster === undefined ? Object.keys(history.nodes) : cluster.nodes.map(({ name }) => name);
   const run = lastRun && buildRunMetrics(lastRun, isRunActive && history.failedRun !== lastRun.run);
+  const current = records?.filter(({ title, isGone }) => isGone !== true && !removed.includes(title));
+  const dated = (current ?? []).flatMap(({ title: machine, patchDates }) => {
+    if (patchDates === undefined) return [];
+    const { stage, failed, patchedAtMs, updatePendingSinceMs } = patchDates;
+    return { machine, stage, failed, ...omitUndefined({ patchedAtMs, updatePendingSinceMs }) };
+  });
+  // A removed machine loses all its series at once, although only the daily refresh ends its problems. Damage is reviewed every time.
+  const problems =
+    records &&
+    listOpenProblems(records).filter(
+      ({ machine, kind, isUnwatched }) => isUnwatched !== true && (kind === 'damage' || kind === 'copy' || !removed.includes(machine)),
+    );
   return {
     version,
     cluster: getClusterLabel(cluster, lastRun),
     ...(cluster === undefined ? {} : { web: resolveProxmoxWebUrl(web, cluster) }),
     ...omitUndefined({
       lookedAtMs: cluster?.takenAtMs,
+      problems,
       lastSuccessMs,
       refusedAtMs,
       lostDrain: cluster && findOrphanedDrain(cluster, lastRun),
     }),
     ...(run === undefined
       ? {}
-      : { lastRun: { ...run, machines: run.machines.filter(({ name }) => history.machines?.[name]?.gone !== true) } }),
+      : {
+          lastRun: {
+            ...run,
+            machines: run.machines.filter(
+              ({ name }) =>
+                current === undefined ||
+                current.some(({ title }) => title === name) ||
+                (!removed.includes(name) && parseGuestTitle(name) === undefined),
+            ),
+          },
+        }),
     machines: [
-      ...Object.entries(history.machines ?? {})
-        .filter(([, { gone }]) => gone !== true)
-        .map(([machine, { stage, failed, patchedAtMs, updatePendingSinceMs }]) => ({
-          machine,
-          stage,
-          failed,
-          ...omitUndefined({ patchedAtMs, updatePendingSinceMs }),
-          ...conditions.find((condition) => condition.machine === machine),
-        })),
-      ...conditions.filter(({ machine }) => history.machines?.[machine] === undefined),
+      ...dated.map((item) => ({ ...item, ...conditions.find(({ machine }) => machine === item.machine) })),
+      ...conditions.filter(({ machine }) => !removed.includes(machine) && dated.every((item) => item.machine !== machine)),
     ],
     nodes: names.map((name) => {
       const node = cluster?.nodes.find((candidate) => candidate.name === name);

@@ -22,7 +22,7 @@ import {
   areAllNodesScheduled,
   forecastNextRun,
   buildMetrics,
-  markRemovedMachinesInMetricsHistory,
+  listRemovedMachines,
   recordSecurityFixPublicationTime,
   addClusterStateToMetricsHistory,
   buildRunMetrics,
@@ -52,8 +52,9 @@ import { hasNamedSchedules } from '../config/schedules.ts';
 import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import { deferInventoryRefresh, isInventoryDeferred, listAffectedMachines } from '../inventory/deferred-refresh.ts';
 import { reviewOpenProblems } from '../inventory/problems/review-problems.ts';
-import { readOpenProblems } from '../engine/records/record-store.ts';
-import type { MachineProblem } from '../model/records/open-problems.ts';
+import { readMachineRecords } from '../engine/records/record-store.ts';
+import { applyRunToRecords } from '../engine/records/apply-run.ts';
+import type { MachineRecord } from '../model/records/machine-record.ts';
 
 export interface MetricsWriter {
   /**
@@ -92,7 +93,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   let schedules: ScheduleMetrics | undefined;
   /** The machines that the run has left without inspecting them again. */
   let uninspected: readonly string[] = [];
-  let problems: readonly MachineProblem[] | undefined;
+  let records: readonly MachineRecord[] | undefined;
   let isPollingApt = false;
   let queue: Promise<void> = Promise.resolve();
 
@@ -103,13 +104,14 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         const before = await readMetricsHistory(store);
         const after = addSchedulesToMetricsHistory(await update(before), runtime.config, clock.now());
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
-        const common = { version: runtime.version, web: runtime.config.web_address, machines, isExecuting: true };
+        records = addEndedTurns(records ?? (await readMachineRecords(store)), lastRun);
+        const removed = listRemovedMachines(records, runtime, clusterState);
+        const common = { version: runtime.version, web: runtime.config.web_address, machines, records, removed, isExecuting: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
         schedules ??= await readScheduleMetrics(runtime, true, lastRun);
         const metrics = {
           ...buildMetrics(after, { ...common, ...omitUndefined({ cluster: clusterState, nextRun: forecast }), ...run }),
           ...omitUndefined({
-            problems: omitRemovedMachines((problems ??= await readOpenProblems(store)), after),
             ...schedules,
             areNodesScheduled: clusterState && areAllNodesScheduled(runtime.config, clusterState),
           }),
@@ -151,7 +153,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   return {
     onClusterState: (current) => {
       clusterState = current;
-      enqueueUpdate((history) => markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, current), runtime, current));
+      enqueueUpdate((history) => addClusterStateToMetricsHistory(history, current));
     },
     onEvent: ({ event }, state) => {
       lastRun = state;
@@ -161,7 +163,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
       if (!updatingEvents.includes(event.type)) return;
       enqueueUpdate((history) => {
         if (event.type !== 'node.done' && event.type !== 'ceph.done') schedules = undefined;
-        if (isRunOver(state)) problems = undefined;
+        if (isRunOver(state)) records = undefined;
         return addRunToMetricsHistory(history, state);
       });
     },
@@ -196,22 +198,21 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         enqueueUpdate(async (history) => {
           clusterState = await discoverCluster(runtime);
           await reviewOpenProblems(runtime, clusterState).catch(onTrouble);
-          problems = undefined;
+          records = undefined;
           const conditions = await readMachineConditions(runtime, clusterState);
           machines = conditions.patchStatuses;
           inventory = knownValue(conditions.inventory);
           await saveRefreshedInventory(runtime.ports, conditions.inventory).then((saved) => (inventory = knownValue(saved)), onTrouble);
           forecast = await readNextRunForecast(runtime, clusterState, lastRun);
-          return markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(history, clusterState), runtime, clusterState);
+          return addClusterStateToMetricsHistory(history, clusterState);
         });
       await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : 2 * 60_000, queue);
     },
   };
 }
 
-/** A removed machine loses all its series at once, although only the daily refresh ends its problems. Damage is reviewed every time. */
-function omitRemovedMachines(problems: readonly MachineProblem[], { machines }: MetricsHistory): readonly MachineProblem[] {
-  return problems.filter(({ machine, kind }) => kind === 'damage' || kind === 'copy' || machines?.[machine]?.gone !== true);
+function addEndedTurns(records: readonly MachineRecord[], run: RunState | undefined): readonly MachineRecord[] {
+  return run === undefined || isRunOver(run) ? records : applyRunToRecords(records, run);
 }
 
 function isUpgradeRunning(state: RunState | undefined): boolean {
@@ -226,7 +227,7 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
   const { history: before, lastRun } = await readHistoryWithRecentRuns(store);
   const clusterState = await discoverCluster(runtime);
   const withSchedules = addSchedulesToMetricsHistory(before, runtime.config, runtime.ports.clock.now());
-  const history = markRemovedMachinesInMetricsHistory(addClusterStateToMetricsHistory(withSchedules, clusterState), runtime, clusterState);
+  const history = addClusterStateToMetricsHistory(withSchedules, clusterState);
   // While a run may be active, only the process that executes the run may write the metrics history and the inventory.
   const mayWrite = serviceActivity.known && !isRunActive;
   if (mayWrite) await writeMetricsHistory(store, history);
@@ -235,10 +236,11 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
   const inventory = mayWrite ? await saveRefreshedInventory(runtime.ports, refreshed) : refreshed;
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
+  const records = addEndedTurns(await readMachineRecords(store), lastRun);
+  const removed = listRemovedMachines(records, runtime, clusterState);
   const metrics = {
-    ...buildMetrics(history, { ...common, ...omitUndefined({ lastRun, nextRun: forecast }) }),
+    ...buildMetrics(history, { ...common, records, removed, ...omitUndefined({ lastRun, nextRun: forecast }) }),
     ...omitUndefined({
-      problems: omitRemovedMachines(await readOpenProblems(store), history),
       ...(await readScheduleMetrics(runtime, isRunActive, lastRun)),
       areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),
     }),

@@ -279,10 +279,8 @@ function findOldest(times: readonly number[] = []): number | undefined {
   return times.length === 0 ? undefined : Math.min(...times);
 }
 
-/** A failure becomes an open problem only when its run has ended. */
-function hasMachineFailed({ machine, failed }: MachineMetrics, { problems, lastRun }: ClusterMetrics): boolean | undefined {
+function hasMachineFailed({ machine, failed }: MachineMetrics, { problems }: ClusterMetrics): boolean | undefined {
   const kinds = problems?.flatMap((problem) => (problem.machine === machine ? problem.kind : []));
   if (kinds?.includes('damage') === true) return true;
-  const isUnfinished = lastRun !== undefined && ['running', 'interrupted', 'paused'].includes(lastRun.outcome);
-  return kinds === undefined || isUnfinished ? failed : failed && (kinds.includes('failure') || kinds.includes('unpatched'));
+  return kinds === undefined ? failed : failed && (kinds.includes('failure') || kinds.includes('unpatched'));
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SimBackup } from '../../sim/cluster/backups.ts';
 import type { GuestSpec, StorageSpec } from '../../sim/world/spec.ts';
-import { readMachineRecords } from '../../src/engine/records/record-store.ts';
+import { readOpenProblems } from '../../src/engine/records/record-store.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 import { findSandboxRefusal } from '../../sim/runtime/sandbox.ts';
 
@@ -40,8 +40,7 @@ async function createSite(setting = 'backup: usb', usb: StorageSpec = {}, guest:
       ...listOwn().map(({ atMs }) => new Date(atMs).getUTCDate()),
     ],
     readProblem: async (): Promise<string> =>
-      (await clock.drive(readMachineRecords(disk.open()))).flatMap(({ problems }) => problems).find(({ kind }) => kind === 'copy')
-        ?.summary ?? '',
+      (await clock.drive(readOpenProblems(disk.open()))).find(({ kind }) => kind === 'copy')?.summary ?? '',
   };
 }
 

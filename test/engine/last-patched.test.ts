@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addRunToMetricsHistory } from '../../src/engine/journal/metrics-history.ts';
+import { updatePatchDates } from '../../src/engine/records/patch-dates.ts';
 import { toRunState, untilFinished } from '../report/run-fixtures.ts';
 
-const earlier = { nodes: {}, machines: { wiki: { stage: 'guests', atMs: 1000, patchedAtMs: 1000, failed: false } } };
+const earlier = { title: 'wiki', patchDates: { stage: 'guests', patchedAtMs: 1000, failed: false } };
 const done = { node: 'wiki', stage: 'guests', atMs: 2000, packages: 0, rebooted: false, left: [] };
 const declined = [{ subject: 'wiki', headline: 'it declined', advice: 'run it by hand', atMs: 1500, isRemainingWork: true }] as const;
 
@@ -16,5 +16,5 @@ const cases = [
 for (const [what, differs, warnings, expectedMs] of cases)
   test(`${expectedMs === 1000 ? 'keeps' : 'advances'} the time a guest was last patched if ${what}`, () => {
     const state = { ...toRunState(untilFinished), nodesDone: [{ ...done, ...differs }], warnings };
-    assert.equal(addRunToMetricsHistory(earlier, state).machines?.['wiki']?.patchedAtMs, expectedMs);
+    assert.equal(updatePatchDates(earlier, state).patchDates?.patchedAtMs, expectedMs);
   });

@@ -9,12 +9,13 @@ import {
 } from '../../src/gates/failure-limit.ts';
 import type { Rejection } from '../../src/model/packages/rejection.ts';
 import type { MachineRecord, TurnResult } from '../../src/model/records/machine-record.ts';
+import { buildUnverifiedTurn } from '../model/records/turn-fixtures.ts';
 
 const harmfulUpdate = { versions: ['app=2'], passedElsewhere: [], isInstalled: true, atMs: 10 };
 const buildRecord = (vmid: number, more: Partial<MachineRecord> = {}): MachineRecord => ({
   title: `ct ${vmid}`,
   guest: { kind: 'lxc', vmid },
-  problems: [{ kind: 'damage', summary: 'down', sinceMs: 0 }],
+  unverified: [buildUnverifiedTurn('broken')],
   harmfulUpdate,
   ...more,
 });
@@ -46,7 +47,7 @@ test('holds a version back while two machines are damaged by it or reject it', (
   const find = (second: Partial<MachineRecord>, ...rejections: Rejection[]) => [
     ...findVersionsAtFailureLimit([buildRecord(1), buildRecord(2, second)], rejections),
   ];
-  for (const found of [find({}), find({ guest: undefined }, automatic), find({ problems: [] }, automatic)])
+  for (const found of [find({}), find({ guest: undefined }, automatic), find({ unverified: [] }, automatic)])
     assert.deepEqual(found, [['app=2', ['ct 1', 'ct 2']]]);
   for (const second of [
     { isGone: true },
@@ -55,7 +56,7 @@ test('holds a version back while two machines are damaged by it or reject it', (
   ] as const)
     assert.deepEqual(find(second), []);
   assert.deepEqual(
-    find({ problems: [] }, { ...manual, by: 'proxroll' }, { ...manual, automatic: true }, { ...automatic, machine: '3' }),
+    find({ unverified: [] }, { ...manual, by: 'proxroll' }, { ...manual, automatic: true }, { ...automatic, machine: '3' }),
     [],
   );
 });

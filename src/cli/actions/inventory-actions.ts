@@ -14,7 +14,7 @@ import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts'
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import { canOtherRunsPass } from '../../engine/journal/run-state.ts';
 import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
-import { setProblem } from '../../model/records/machine-record.ts';
+import { acceptMachine } from '../../model/records/machine-record.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -22,17 +22,15 @@ export function createInventoryActions(
   listener: RunListener,
   isServiceActive: () => Promise<boolean>,
   onRefreshed: () => Promise<void>,
-): Pick<CliActions, 'readInventory' | 'readMachineRecords' | 'readOpenProblems' | 'refreshInventory' | 'acceptDoubt'> {
+): Pick<CliActions, 'readInventory' | 'readMachineRecords' | 'readOpenProblems' | 'refreshInventory' | 'acceptMachine'> {
   const { store } = runtime.ports;
   return {
     readInventory: () => readInventory(store),
     readMachineRecords: () => readMachineRecords(store),
     readOpenProblems: () => readOpenProblems(store),
-    acceptDoubt: async (title) =>
+    acceptMachine: async (title) =>
       !(await isServiceActive()) &&
-      updateMachineRecords(runtime.ports, (records) =>
-        records.map((record) => (record.title === title ? setProblem(record, 'doubt', undefined) : record)),
-      ),
+      updateMachineRecords(runtime.ports, (records) => records.map((record) => (record.title === title ? acceptMachine(record) : record))),
     refreshInventory: async () => {
       if (await isServiceActive())
         return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';

@@ -10,9 +10,9 @@ import { formatInventoryOverview, formatInventorySummary } from '../../report/up
 import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
-import { findProblem } from '../../model/records/machine-record.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
+import { listUnpassedTurns } from '../../model/records/machine-record.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -30,17 +30,16 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .addOption(
-      new Option('--accept', 'confirm that the named machine works, after an update has left that in doubt').conflicts([
-        'cve',
-        'refresh',
-        'json',
-      ]),
+      new Option(
+        '--accept',
+        'accept the named machine as it is after a bad or doubtful update, and give up the copy from before',
+      ).conflicts(['cve', 'refresh', 'json']),
     )
     .option('--json', 'print the result as JSON')
     .addOption(new Option('--after-run', 'only update the inventory and the metrics, as proxroll-inventory.service does').hideHelp())
     .action(async (name: string | undefined, { cve, refresh, accept, afterRun, json }: UpdatesOptions) => {
       if (afterRun) return (await session.connect()).inspectAfterRun();
-      if (accept) return acceptDoubt(name, session);
+      if (accept) return acceptMachine(name, session);
       const actions = await (refresh ? session.connect() : session.connectForRecords());
       if (refresh) {
         // The daily service has no terminal. The reminder comes first, so that it is sent even if the cluster cannot be read.
@@ -79,19 +78,21 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     });
 }
 
-async function acceptDoubt(name: string | undefined, session: CliSession): Promise<void> {
+async function acceptMachine(name: string | undefined, session: CliSession): Promise<void> {
   const actions = await session.connect();
-  const doubtful = (await actions.readMachineRecords()).filter((record) => findProblem(record, 'doubt') !== undefined);
-  const [record, ...others] = doubtful.filter(
+  const candidates = (await actions.readMachineRecords()).filter(
+    (record) => listUnpassedTurns(record).length > 0 || record.unfinished?.some(({ isUnwatched }) => isUnwatched === true),
+  );
+  const [record, ...others] = candidates.filter(
     ({ title, guest }) => name !== undefined && [title, guest?.name, guest?.vmid.toString()].includes(name),
   );
   if (record === undefined || others.length > 0)
     throw new CommandRefusedError(
-      '--accept needs the name or VMID of one machine that may be broken',
-      doubtful.length === 0 ? 'there is none' : `in doubt: ${doubtful.map(({ title }) => title).join(', ')}`,
+      '--accept needs the name or VMID of one machine that needs repair or may be broken',
+      candidates.length === 0 ? 'there is none' : `these are: ${candidates.map(({ title }) => title).join(', ')}`,
       'see the open problems with: proxroll status',
     );
-  if (!(await actions.acceptDoubt(record.title)))
+  if (!(await actions.acceptMachine(record.title)))
     throw new CommandRefusedError(`${record.title} was not accepted`, 'a run or a refresh is in progress', 'try again when it has ended');
   session.print(`${record.title} is accepted as it is. A snapshot or backup that was kept for it goes with its next update.`);
 }

@@ -1,15 +1,12 @@
-/**
- * Stores when each machine was last patched and how long its updates have been pending. The metrics and the inventory use this data.
- */
+/** Stores when each node was last patched, how long its updates have been pending, and when a run last succeeded. */
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
+import { patchDatesSchema } from '../../model/records/machine-record.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import { getRunCounter } from './counter.ts';
-import type { MachinePatchOutcome, RunState } from './run-state.ts';
+import type { RunState } from './run-state.ts';
 import { listRuns, readRun } from './stored-runs.ts';
-import { getRunOutcome, hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from './outcome.ts';
+import { getRunOutcome } from './outcome.ts';
 
 /** The counter of the run that a time comes from. Releases up to 0.4.0 did not store it. */
 const runCounter = z.number().optional();
@@ -23,17 +20,6 @@ const nodeHistorySchema = z.object({
   /** The time when this node's oldest pending security fix was published. */
   publishedAtMs: z.number().optional(),
 });
-const machineHistorySchema = z.object({
-  stage: z.string(),
-  atMs: z.number(),
-  patchedAtMs: z.number().optional(),
-  runCounter,
-  failed: z.boolean(),
-  /** The end of the first turn in which the `update` command did not succeed, unless it has succeeded since. */
-  updatePendingSinceMs: z.number().optional(),
-  /** The machine was removed from the configuration or the cluster, but journals of earlier runs still mention it. */
-  gone: z.literal(true).optional(),
-});
 const historySchema = z.object({
   lastSuccessMs: z.number().optional(),
   lastSuccessRunCounter: runCounter,
@@ -42,7 +28,8 @@ const historySchema = z.object({
   schedulesSinceMs: z.record(z.string(), z.number()).optional(),
   failedRun: z.string().optional(),
   nodes: z.record(z.string(), nodeHistorySchema).default({}),
-  machines: z.record(z.string(), machineHistorySchema).optional(),
+  /** Releases up to 0.7.0 wrote this. It is only read to migrate the machine records. */
+  machines: z.record(z.string(), patchDatesSchema.loose()).optional(),
 });
 
 export type MetricsHistory = z.infer<typeof historySchema>;
@@ -68,36 +55,15 @@ export async function writeMetricsHistory(store: StateStore, history: MetricsHis
   await store.write(historyPath, `${JSON.stringify(history)}\n`);
 }
 
-/** Records when each machine was patched and when a run last succeeded. */
+/** Records when each node was patched and when a run last succeeded. */
 export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   // A drain or a rollback patches nothing, so it must not hide that no patch run has succeeded for a while.
   if (state.manualNode !== undefined || state.rollback !== undefined) return before;
   const counter = getRunCounter(state);
   const nodes = { ...before.nodes };
-  const machines = { ...before.machines };
   for (const done of state.nodesDone) {
     const { node, stage, atMs, packages, rebooted, left, hasOutdatedCeph } = done;
-    if (stage !== undefined) {
-      const failed = hasTurnFailed(done) || isUnhealthyAtEnd(node, state);
-      const { atMs: lastAtMs, patchedAtMs, runCounter: lastCounter, updatePendingSinceMs } = machines[node] ?? {};
-      // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
-      const isPatched =
-        !hasTurnFailed(done) && done.isSkippedForFault !== true && !ranOnlyUpdateCommand(done) && !wasOnlyWorkLeftUndone(done, state);
-      // The same turn is added again after the final health check.
-      if (compareWithStored(state, atMs, lastAtMs, lastCounter) >= 0)
-        machines[node] = {
-          ...(atMs === lastAtMs ? machines[node] : {}),
-          stage,
-          atMs,
-          runCounter: counter,
-          failed,
-          ...omitUndefined({
-            patchedAtMs: isPatched ? atMs : patchedAtMs,
-            updatePendingSinceMs: getUpdatePendingSinceMs(updatePendingSinceMs, done, state),
-          }),
-        };
-      continue;
-    }
+    if (stage !== undefined) continue;
     const { publishedAtMs, ...known } = nodes[node] ?? {};
     if (
       (packages === 0 && !rebooted) ||
@@ -117,13 +83,7 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
   const isSuccess = getRunOutcome(state) === 'finished' && countsForCluster(state);
   const isLatest = compareWithStored(state, state.lastAtMs, before.lastSuccessMs, before.lastSuccessRunCounter) > 0;
   const success = isSuccess && isLatest ? { lastSuccessMs: state.lastAtMs, lastSuccessRunCounter: counter } : {};
-  return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
-}
-
-/** A turn that was skipped, or that failed at another step, says nothing about the `update` command. */
-function getUpdatePendingSinceMs(sinceMs: number | undefined, turn: MachinePatchOutcome, state: RunState): number | undefined {
-  if (listRemainingWorkNotes(turn.node, state).length > 0) return sinceMs ?? turn.atMs;
-  return hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
+  return { ...before, ...success, nodes };
 }
 
 /** A run with targets says nothing about the other machines, and a schedule that upgrades no node must not hide that nobody does. */

@@ -5,7 +5,7 @@ import { listEndedRejections, omitInstalledRejections } from '../../model/packag
 import { isSameRejection, listAutomaticRejections, type Rejection } from '../../model/packages/rejection.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { knownValue } from '../../model/query-result.ts';
-import { findPossibleDamage, type MachineRecord } from '../../model/records/machine-record.ts';
+import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readMachineRecords, readRecordBeforeRun, updateMachineRecords } from '../records/record-store.ts';
 import type { RunContext } from '../run-context.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
@@ -22,7 +22,7 @@ export async function endRejectionsOfVerifiedGuest(turn: MachinePlan, context: R
   const own = listAutomaticRejections(String(turn.steps[0]?.guest?.vmid), rejections.known ? rejections.value : []);
   const inForce = omitInstalledRejections(own, [...updates, ...withheld]);
   // A guest that is still broken or doubtful may yet be rolled back by hand.
-  const isDamaged = findPossibleDamage(await readRecordBeforeRun(turn.node, context)) !== undefined;
+  const isDamaged = listUnpassedTurns(await readRecordBeforeRun(turn.node, context)).length > 0;
   const installed = isDamaged ? [] : own.filter((one) => !inForce.includes(one));
   await removeRejections(turn.node, [...installed, ...listEndedRejections(inForce, updates, withheld.concat(withheldCommand))], context);
 }

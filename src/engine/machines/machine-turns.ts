@@ -242,7 +242,11 @@ function listCountedFailures(
       result: judgeTurn(node, state),
       hasCommandFailed,
       updates: listTurnUpdates(turn),
-      record: findMachineRecord(records, node),
+      // After a pause, the record has this very failure.
+      record: findMachineRecord(
+        records.filter(({ includedTurns }) => includedTurns?.[state.run] === undefined),
+        node,
+      ),
     });
   });
   // If a fix fails its trial, the machines that it has broken in earlier runs count too.

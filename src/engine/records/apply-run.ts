@@ -1,35 +1,53 @@
-/** Adds an ended run to the records of the machines. Journals of every release pass through here. */
+/** Adds a run to the records of the machines. Journals of every release pass through here. */
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { type MachineRecord, findProblem, setProblem } from '../../model/records/machine-record.ts';
+import { type MachineRecord, findDamagingTurn } from '../../model/records/machine-record.ts';
 import { matchRecordsToGuests } from './match-cluster.ts';
-import { updateCopies } from './run-copies.ts';
-import { updateDoubt, updateProblems } from './run-problems.ts';
+import { addCopiesOfRun, forgetForeignCopies, listCopiesBeforeTurn, releaseCopies } from './run-copies.ts';
+import { updateDoubt, updateFaults } from './run-faults.ts';
 import { judgeTurn } from './turn-result.ts';
 import { updateHarmfulUpdate } from './harmful-update.ts';
 import { updateUnrelatedDamage } from './unrelated-damage.ts';
-import { getStepRecoveryData, type RunState } from '../journal/run-state.ts';
+import { getStepRecoveryData, isRunOver, type RunState } from '../journal/run-state.ts';
 import { listTurnSteps } from '../machines/turn-progress.ts';
+import { addUnverifiedTurn } from '../../model/records/turn-facts.ts';
+import { isUnhealthyAtEnd } from '../journal/outcome.ts';
+import { updatePatchDates } from './patch-dates.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
 /** Each update sees the result of those before it. It is also called for machines that the run has left alone. */
 const runUpdates: readonly RunUpdate[] = [
+  addCopiesOfRun,
   updateLastTurn,
+  updatePatchDates,
   updateHarmfulUpdate,
   updateUnrelatedDamage,
-  updateProblems,
+  updateFaults,
   updateDoubt,
   updateRecheck,
-  updateCopies,
+  releaseCopies,
+  forgetForeignCopies,
 ];
 
+/** Of a run that has not ended, this adds the turns that have. Other runs may work on the same machines before it goes on. */
 export function applyRunToRecords(records: readonly MachineRecord[], state: RunState): readonly MachineRecord[] {
-  return addMachinesOfRun(records, state).map((record) => (record.isGone === true ? record : applyRunToRecord(record, state)));
+  const ended = new Set(state.nodesDone.map(({ node }) => node));
+  for (const { title, includedTurns } of records) if (includedTurns?.[state.run] !== undefined) ended.delete(title);
+  const all = isRunOver(state) || ended.size > 0 ? addMachinesOfRun(records, state) : records;
+  return all.map((record) => {
+    const { [state.run]: known, ...others } = record.includedTurns ?? {};
+    if (record.isGone === true) return record;
+    if (isRunOver(state)) return { ...applyRunToRecord(record, state), ...(known === undefined ? {} : { includedTurns: others }) };
+    if (known !== undefined || !ended.has(record.title)) return record;
+    return { ...applyRunToRecord(record, state), includedTurns: { ...others, [state.run]: state.copyChecks?.length ?? 0 } };
+  });
 }
 
+/** A turn counts once, unless the run's final health check has found something new. */
 export function applyRunToRecord(record: MachineRecord, state: RunState): MachineRecord {
-  return runUpdates.reduce((updated, update) => update(updated, state), record);
+  const isIncluded = record.includedTurns?.[state.run] !== undefined && !isUnhealthyAtEnd(record.title, state);
+  return (isIncluded ? [addCopiesOfRun, updateHarmfulUpdate] : runUpdates).reduce((updated, update) => update(updated, state), record);
 }
 
 /** The machines that a run with a damaged journal had planned are unverified, because nothing shows how it left them. */
@@ -38,16 +56,14 @@ export function applyDamagedRun(records: readonly MachineRecord[], readable: Run
   const planned = [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].map(({ node }) => node);
   return addMachinesOfRun(records, readable).map((record) => {
     const { title, isGone, gapAtMs = -1 } = record;
-    if (isGone === true || !planned.includes(title) || gapAtMs >= lastAtMs || findProblem(record, 'damage') !== undefined) return record;
-    const summary = `its state is unknown, because the journal of run ${run} is damaged`;
-    const repair = { runs: [{ run, title }], isConfirmed: false };
-    return setProblem({ ...record, gapAtMs: lastAtMs }, 'damage', {
-      summary,
-      remedy: 'check that it works',
-      sinceMs: lastAtMs,
-      run,
-      repair,
-    });
+    if (isGone === true || !planned.includes(title) || gapAtMs >= lastAtMs || findDamagingTurn(record) !== undefined) return record;
+    const cause = `its state is unknown, because the journal of run ${run} is damaged`;
+    const fault = { cause, advice: [{ text: 'check that it works' }], sinceMs: lastAtMs, copies: listCopiesBeforeTurn(record, readable) };
+    return {
+      ...record,
+      gapAtMs: lastAtMs,
+      unverified: addUnverifiedTurn(record.unverified, { ...fault, run, title, verdict: 'unknown', isLost: true }),
+    };
   });
 }
 
@@ -57,13 +73,21 @@ function addMachinesOfRun(records: readonly MachineRecord[], { plan, nodesDone, 
     ...[...(plan?.skippedMachines ?? []), ...unhealthy].map(({ subject }) => subject),
   ]);
   const uids = new Map(plan?.machines?.map(({ node, steps }) => [node, steps[0]?.guestUid]));
-  const guests = [...titles].flatMap((title) => {
+  return addMachines(records, [...titles], uids);
+}
+
+export function addMachines(
+  records: readonly MachineRecord[],
+  titles: readonly string[],
+  uids?: ReadonlyMap<string, string | undefined>,
+): readonly MachineRecord[] {
+  const guests = titles.flatMap((title) => {
     const guest = parseGuestTitle(title);
-    return guest === undefined ? [] : { ...guest, ...omitUndefined({ uid: uids.get(title) }) };
+    return guest === undefined ? [] : { ...guest, ...omitUndefined({ uid: uids?.get(title) }) };
   });
   const known = new Set(records.map(({ title }) => title));
-  const others = [...titles].filter((title) => !known.has(title) && parseGuestTitle(title) === undefined);
-  return [...matchRecordsToGuests(records, guests), ...others.map((title) => ({ title, problems: [] }))];
+  const others = titles.filter((title) => !known.has(title) && parseGuestTitle(title) === undefined);
+  return [...matchRecordsToGuests(records, guests), ...others.map((title) => ({ title }))];
 }
 
 function updateLastTurn(record: MachineRecord, state: RunState): MachineRecord {
@@ -82,5 +106,5 @@ function updateRecheck(record: MachineRecord, state: RunState): MachineRecord {
   if (lastTurn?.run !== state.run || (lastTurn.result !== 'verified' && lastTurn.result !== 'work-left')) return record;
   const hasBaseline = listTurnSteps(title, state).some(({ id }) => getStepRecoveryData(state, id)?.['workloads'] !== undefined);
   if (!hasBaseline || (recheck !== undefined && lastTurn.atMs - recheck.atMs < maxRecheckDelayMs)) return record;
-  return { ...record, recheck: { run: state.run, title, atMs: lastTurn.atMs } };
+  return { ...record, recheck: { run: state.run, title, atMs: lastTurn.atMs, copies: listCopiesBeforeTurn(record, state) } };
 }

@@ -1,6 +1,6 @@
 /** Remembers the update that has broken a machine, and which of its versions have worked on others. */
 import { getVersionKey } from '../../gates/failure-limit.ts';
-import { findProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../machines/turn-updates.ts';
 import { judgeTurn } from './turn-result.ts';
@@ -10,7 +10,7 @@ import { findDoubt } from '../machines/remaining-work.ts';
 /** @param record - It has the run's turn, but still the problems from before the run. */
 export function updateHarmfulUpdate(record: MachineRecord, state: RunState): MachineRecord {
   const { harmfulUpdate: earlier } = record;
-  const wasDamaged = findProblem(record, 'damage') !== undefined;
+  const wasDamaged = findDamagingTurn(record) !== undefined;
   const harmful =
     findHarmfulUpdate(record, wasDamaged, state) ?? (earlier && { ...earlier, isInstalled: earlier.isInstalled && wasDamaged });
   if (harmful === undefined) return record;
@@ -35,8 +35,12 @@ function listPasses(versions: readonly string[], state: RunState): Map<string, r
   return passes;
 }
 
-function findHarmfulUpdate({ title, lastTurn }: MachineRecord, wasDamaged: boolean, state: RunState): MachineRecord['harmfulUpdate'] {
-  const turn = lastTurn?.run === state.run ? findMachinePlan(title, state) : undefined;
+function findHarmfulUpdate(
+  { title, lastTurn, includedTurns }: MachineRecord,
+  wasDamaged: boolean,
+  state: RunState,
+): MachineRecord['harmfulUpdate'] {
+  const turn = lastTurn?.run === state.run && includedTurns?.[state.run] === undefined ? findMachinePlan(title, state) : undefined;
   const isInstalled = lastTurn?.result === 'damaged';
   if (turn === undefined || (isInstalled ? wasDamaged : lastTurn?.result !== 'rolled-back')) return undefined;
   // A machine that is merely unverified, after a failed command or a cancellation, says nothing about its updates.

@@ -3,8 +3,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { isRemainingBackup } from '../../model/records/guest-copy.ts';
 import { getGuestFingerprint, isSameGuest, type GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
-import { findProblem, type MachineRecord, type OpenProblem } from '../../model/records/machine-record.ts';
-import { omitNotesOfGoneCopies } from './copy-notes.ts';
+import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 
 /** Every guest gets a record, so that its fingerprint is known before a run changes it. */
 export function matchRecordsToCluster(
@@ -33,21 +32,23 @@ export function matchRecordsToGuests(records: readonly MachineRecord[], guests: 
     unmatched.delete(current.vmid);
     return { ...record, ...identify({ ...record.guest, ...current }) };
   });
-  return [...matched, ...[...unmatched.values()].map((guest) => ({ ...identify(guest), problems: listDamageOfNamesake(guest, records) }))];
+  return [
+    ...matched,
+    ...[...unmatched.values()].map((guest) => ({ ...identify(guest), unverified: listDamageOfNamesake(guest, records) })),
+  ];
 }
 
 /**
  * Without a `uid`, a guest with a new network card looks like one that was created again under its old name. Its damage therefore stays
  * open until a refresh has seen it work.
  */
-function listDamageOfNamesake({ macs: _macs, ...guest }: GuestFingerprint, records: readonly MachineRecord[]): readonly OpenProblem[] {
+function listDamageOfNamesake({ macs: _macs, ...guest }: GuestFingerprint, records: readonly MachineRecord[]): MachineRecord['unverified'] {
   const namesake = records.find((record) => record.isGone !== true && record.guest !== undefined && isSameGuest(record.guest, guest));
-  const damage = findProblem(namesake, 'damage');
-  return damage === undefined ? [] : [omitNotesOfGoneCopies(damage, [])];
+  return namesake && listUnpassedTurns(namesake);
 }
 
 export function retireRecord(record: MachineRecord): readonly MachineRecord[] {
-  const retired: MachineRecord = { ...record, isGone: true, problems: [] };
+  const retired: MachineRecord = { ...record, isGone: true, unverified: [], unfinished: [], recheck: undefined };
   return outlivesMachine(retired) ? [retired] : [];
 }
 

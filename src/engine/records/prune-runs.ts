@@ -3,6 +3,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { deleteOldRuns, type RunRetention } from '../journal/stored-runs.ts';
 import { readMachineRecords, updateMachineRecords } from './record-store.ts';
+import { listUnpassedTurns } from '../../model/records/machine-record.ts';
 
 /**
  * A journal is deleted only once the stored records include it. A run whose damage or doubt is still open stays, because its logs are needed for the
@@ -10,8 +11,6 @@ import { readMachineRecords, updateMachineRecords } from './record-store.ts';
  */
 export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: ClusterState, retention: RunRetention): Promise<void> {
   if (!(await updateMachineRecords(ports, (records) => records, cluster))) return;
-  const needed = (await readMachineRecords(ports.store)).flatMap((record) =>
-    record.problems.flatMap(({ repair }) => repair?.runs.map(({ run }) => run) ?? []),
-  );
+  const needed = (await readMachineRecords(ports.store)).flatMap((record) => listUnpassedTurns(record).map(({ run }) => run));
   await deleteOldRuns(ports.store, retention, needed);
 }

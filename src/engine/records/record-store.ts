@@ -1,5 +1,5 @@
 /**
- * Stores the records of all machines in one file, together with the last run that they include. Every reader adds the runs that have ended
+ * Stores the records of all machines in one file, together with the last run that they include. Every reader adds the turns that have ended
  * since. A crash therefore loses nothing, and a file that is missing or damaged is rebuilt from the journals.
  */
 import { z } from 'zod';
@@ -13,13 +13,21 @@ import { readRun } from '../journal/stored-runs.ts';
 import { readJsonFile } from '../json-file.ts';
 import type { RunContext } from '../run-context.ts';
 import { withStoreLock } from '../store-lock.ts';
-import { applyRunToRecords, applyDamagedRun } from './apply-run.ts';
+import { addMachines, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
 import { matchRecordsToCluster } from './match-cluster.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { readMetricsHistory } from '../journal/metrics-history.ts';
+import { addLateDamage, readLateDamage } from './late-damage.ts';
+import { oldRecordSchema } from './migrate-record.ts';
 
 /** The web UI may read this folder. */
 const path = 'inventory/machines.json';
-const fileSchema = z.object({ lastRunCounter: z.number().optional(), machines: z.array(machineRecordSchema).readonly() });
+const fileSchema = z.object({
+  /** Release 0.7.0 stored no version. */
+  version: z.literal(2).optional(),
+  lastRunCounter: z.number().optional(),
+  machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()])).readonly(),
+});
 type RecordFile = z.infer<typeof fileSchema>;
 type GuestList = Pick<ClusterState, 'guests'>;
 
@@ -29,8 +37,9 @@ export async function readMachineRecords(store: StateStore, cluster?: GuestList)
   return cluster === undefined ? machines : matchRecordsToCluster(machines, cluster);
 }
 
+/** Unlike the records that a run works with, this includes the ended turns of the run that is in progress. */
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
-  return listOpenProblems(await readMachineRecords(store));
+  return listOpenProblems((await addEndedRuns(store, await readJsonFile(store, path, fileSchema), true)).machines);
 }
 
 declare module '../per-run-state.ts' {
@@ -39,7 +48,7 @@ declare module '../per-run-state.ts' {
   }
 }
 
-/** Returns a machine's record, which does not include the current run. */
+/** Returns a machine's record, which includes its turn in the current run only if that has ended before a pause. */
 export async function readRecordBeforeRun(title: string, context: RunContext): Promise<MachineRecord | undefined> {
   return findMachineRecord(await readRecordsBeforeRun(context), title);
 }
@@ -63,10 +72,8 @@ export async function updateMachineRecords(
   const save = async (): Promise<void> => {
     const stored = await readJsonFile(store, path, fileSchema);
     const { lastRunCounter, machines } = await addEndedRuns(store, stored);
-    const text = JSON.stringify({
-      lastRunCounter,
-      machines: update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster)),
-    });
+    const updated = update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster));
+    const text = JSON.stringify({ version: 2, lastRunCounter, machines: updated });
     // Until a run has ended, the file holds nothing that the next process could not read again.
     if (text !== JSON.stringify(stored)) await store.write(path, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
     isStored = true;
@@ -75,8 +82,15 @@ export async function updateMachineRecords(
   return isStored;
 }
 
-async function addEndedRuns(store: StateStore, stored: RecordFile | undefined): Promise<RecordFile> {
-  let file = stored ?? { machines: [] };
+/** Releases up to 0.7.0 kept the dates in the history of the metrics. */
+async function addOldPatchDates(store: StateStore, file: RecordFile): Promise<RecordFile> {
+  const dates = new Map(Object.entries((await readMetricsHistory(store)).machines ?? {}));
+  const records = file.machines.length === 0 ? addMachines([], [...dates.keys()]) : file.machines;
+  return { ...file, machines: records.map((record) => ({ patchDates: dates.get(record.title), ...record })) };
+}
+
+async function addEndedRuns(store: StateStore, stored: RecordFile | undefined, includesRunning = false): Promise<RecordFile> {
+  let file = stored?.version === undefined ? await addOldPatchDates(store, stored ?? { machines: [] }) : stored;
   let hasGap = false;
   for (const { run, counter } of await listRunFolders(store)) {
     if (counter <= (stored?.lastRunCounter ?? -1)) continue;
@@ -84,11 +98,17 @@ async function addEndedRuns(store: StateStore, stored: RecordFile | undefined): 
     if (!read.readable || !isRunOver(read.state)) {
       hasGap ||= !read.readable;
       if (!read.readable && read.before !== undefined) file = { ...file, machines: applyDamagedRun(file.machines, read.before) };
+      if (read.readable && (includesRunning || read.state.phase === 'paused'))
+        file = { ...file, machines: applyRunToRecords(file.machines, read.state) };
       continue;
     }
     const { state } = read;
     const machines = hasGap ? file.machines.map((record) => ({ ...record, gapAtMs: state.beganAtMs })) : file.machines;
-    file = { lastRunCounter: counter, machines: applyRunToRecords(machines, state) };
+    const late = new Map(stored === undefined ? (await readLateDamage(store, run)).map((turn) => [turn.title, turn]) : []);
+    file = {
+      lastRunCounter: counter,
+      machines: applyRunToRecords(machines, state).map((record) => addLateDamage(record, late.get(record.title))),
+    };
     hasGap = false;
   }
   return file;

@@ -1,11 +1,12 @@
 /** Keeps the broken repositories of a guest or another machine in its record, whoever has refreshed its package lists. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { findMachineRecord, setProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { updateMachineRecords } from './record-store.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
+import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
 
 export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed'> {
   readonly cause: string;
@@ -25,17 +26,14 @@ export async function recordBrokenRepositories(
 ): Promise<boolean> {
   if (failure === undefined && known?.brokenRepositories === undefined) return true;
   const problem = failure && {
-    summary: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    remedy: describeRemedy(failure),
-    sinceMs: ports.clock.now(),
+    cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
+    advice: parseAdviceSteps(describeRemedy(failure)),
+    sinceMs: known?.repositoryFault?.sinceMs ?? ports.clock.now(),
   };
-  const apply = (record: MachineRecord): MachineRecord =>
-    setProblem({ ...record, brokenRepositories: failure?.names }, 'repository', problem);
+  const apply = (record: MachineRecord): MachineRecord => ({ ...record, brokenRepositories: failure?.names, repositoryFault: problem });
   const update = (records: readonly MachineRecord[]): readonly MachineRecord[] => {
     const own = findMachineRecord(records, title);
-    return own === undefined
-      ? [...records, apply({ title, problems: [] })]
-      : records.map((record) => (record === own ? apply(own) : record));
+    return own === undefined ? [...records, apply({ title })] : records.map((record) => (record === own ? apply(own) : record));
   };
   return updateMachineRecords(ports, update, cluster);
 }

@@ -1,5 +1,5 @@
 /** Remembers the damage that a rollback has not repaired, so that no later run discards the guest's data for it again. */
-import { findProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 /**
@@ -14,6 +14,6 @@ export function updateUnrelatedDamage(record: MachineRecord, state: RunState): M
     const items = [...new Set([...(known?.items ?? []), ...turn.unrelatedDamage])];
     return { ...rest, unrelatedDamage: { items, followsRestart: turn.rebooted || known?.followsRestart === true } };
   }
-  const hasPassed = ['verified', 'work-left'].includes(record.lastTurn.result) && findProblem(record, 'damage') === undefined;
+  const hasPassed = ['verified', 'work-left'].includes(record.lastTurn.result) && findDamagingTurn(record) === undefined;
   return hasPassed && (turn.rebooted || known?.followsRestart !== true) ? rest : record;
 }

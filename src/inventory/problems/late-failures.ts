@@ -2,16 +2,17 @@
 import { readRun } from '../../engine/journal/stored-runs.ts';
 import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
-import { holdCopyOfRun } from '../../engine/records/run-copies.ts';
+import { addLateDamage, storeLateDamage } from '../../engine/records/late-damage.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { findProblem, setProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import { listLateFailures } from './inspect-damage.ts';
+import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 
 type Recheck = NonNullable<MachineRecord['recheck']>;
 
@@ -24,7 +25,7 @@ const maxConcurrentChecks = 4;
 export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterState): Promise<void> {
   const nowMs = runtime.ports.clock.now();
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
-  const found = new Map<string, readonly string[] | undefined>();
+  const found = new Map<string, UnverifiedTurn | undefined>();
   const limit = createSemaphore(maxConcurrentChecks);
   const check = async ({ title, recheck }: MachineRecord): Promise<void> => {
     if (recheck === undefined) return;
@@ -33,14 +34,15 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
       nowMs - recheck.atMs > maxAgeMs ? [] : inspect(title, recheck, cluster, runtime),
     ).finally(release);
     // The inventory shows a machine that does not answer, and the next refresh tries again.
-    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), result);
+    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs));
   };
   await Promise.all((await readMachineRecords(runtime.ports.store, cluster)).map(check));
+  for (const damage of found.values()) if (damage !== undefined) await storeLateDamage(runtime.ports.store, damage);
   const update = (record: MachineRecord): MachineRecord => {
     const { recheck, ...checked } = record;
-    const failures = recheck && found.get(getKey(recheck));
-    if (recheck === undefined || failures === undefined) return record;
-    if (failures.length > 0) return addLateDamage(checked, recheck, failures, nowMs);
+    if (recheck === undefined || !found.has(getKey(recheck))) return record;
+    const damage = found.get(getKey(recheck));
+    if (damage !== undefined) return addLateDamage(record, damage);
     return nowMs - (record.lastTurn?.atMs ?? 0) < minAgeMs ? record : checked;
   };
   if (found.size > 0) await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
@@ -63,17 +65,11 @@ async function inspect(
   return listLateFailures(step, context);
 }
 
-function addLateDamage(record: MachineRecord, { run, title }: Recheck, failures: readonly string[], nowMs: number): MachineRecord {
-  const open = findProblem(record, 'damage');
-  const runs = open?.repair?.runs ?? [];
-  const isKnown = runs.length > 1 || runs.some((other) => other.run === run);
-  const repair = { isConfirmed: true, runs: isKnown ? runs : [...runs, { run, title }] };
-  if (open !== undefined) return setProblem(record, 'damage', { ...open, repair });
-  return setProblem(holdCopyOfRun(record, run), 'damage', {
-    summary: toSingleLine(`it worked after its update, but since then ${failures.join('; ')}`, maxReasonLength),
-    remedy: `check the log on the machine: journalctl -b -e; to see what was installed: proxroll report ${run}`,
-    sinceMs: nowMs,
-    run,
-    repair,
-  });
+function toLateDamage({ run, title, copies }: Recheck, failures: readonly string[], sinceMs: number): UnverifiedTurn | undefined {
+  const cause = toSingleLine(`it worked after its update, but since then ${failures.join('; ')}`, maxReasonLength);
+  const advice = [
+    { text: 'check the log on the machine', command: 'journalctl -b -e' },
+    { text: 'to see what was installed', command: `proxroll report ${run}` },
+  ];
+  return failures.length === 0 ? undefined : { run, title, copies, cause, advice, sinceMs, verdict: 'broken' };
 }

@@ -1,6 +1,6 @@
 /**
- * Ends the problems that were solved between runs: by a repair, by patching by hand, or by a change of the configuration. It also opens
- * those of nodes that got worse, which no journal shows.
+ * Adds the latest observation to the machine records. That ends the problems that were solved between runs, by a repair or by patching by
+ * hand, and opens those of nodes that got worse, which no journal shows.
  *
  * To see a repair, a refresh repeats the checks of the run that caused the damage. That run's journal is kept until then.
  */
@@ -12,9 +12,8 @@ import type { Runtime } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
-import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { isWorsening, type MachineRecord, type OpenProblem, type RepairState } from '../../model/records/machine-record.ts';
+import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
@@ -22,6 +21,7 @@ import { inspectPatchedMachine, listNodeRegressions, listProbeRegressions, type 
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/records/turn-result.ts';
 import { findDoubt } from '../../engine/machines/remaining-work.ts';
+import type { UnfinishedWork, UnverifiedTurn } from '../../model/records/turn-facts.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -30,54 +30,35 @@ const afterRunMs = 15 * 60_000;
 export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState, inventory?: Inventory): Promise<void> {
   await updateMachineRecords(runtime.ports, (records) => updateWorseningProblems(records, cluster, runtime.config), cluster);
   if (!cluster.guests.known) return;
-  const reviews = new Map<string, RepairState | undefined>();
-  // A review does not apply if another run has damaged the machine meanwhile.
-  const getKey = ({ kind, repair }: OpenProblem): string => `${kind} ${repair?.runs.map(({ run, title }) => `${run}/${title}`).join()}`;
+  const reviews = new Map<string, UnverifiedTurn>();
+  const getKey = ({ run, title, verdict }: UnverifiedTurn): string => `${run}/${title}/${verdict}`;
   for (const record of await readMachineRecords(runtime.ports.store, cluster))
-    for (const problem of record.problems)
-      if (problem.repair !== undefined) reviews.set(getKey(problem), await reviewDamage(record, problem.repair, cluster, runtime));
-  const applyReview = (problem: OpenProblem): readonly OpenProblem[] => {
-    if (!reviews.has(getKey(problem))) return [problem];
-    const repair = reviews.get(getKey(problem));
-    return repair === undefined ? [] : [{ ...problem, repair }];
-  };
-  const update = (record: MachineRecord): MachineRecord => {
-    const ended = record.problems.filter((problem) => inventory !== undefined && isObsolete(problem, record, inventory, cluster, runtime));
-    return {
-      ...record,
-      ...omitUndefined({ unconfirmedSchedule: ended.find(({ kind }) => kind === 'unpatched')?.schedule }),
-      problems: record.problems.filter((problem) => !ended.includes(problem)).flatMap(applyReview),
-    };
-  };
+    for (const turn of listUnpassedTurns(record)) reviews.set(getKey(turn), await reviewTurn(record, turn, cluster, runtime));
+  const update = (record: MachineRecord): MachineRecord => ({
+    ...(inventory === undefined ? record : applyInventory(record, inventory, cluster, runtime)),
+    unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
+  });
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
 }
 
-/** Returns `undefined` if the machine is repaired. A machine that cannot be inspected counts as still damaged. */
-async function reviewDamage(
-  record: MachineRecord,
-  repair: RepairState,
-  cluster: ClusterState,
-  runtime: Runtime,
-): Promise<RepairState | undefined> {
-  const found = new Set<string>();
-  const runs: RepairState['runs'][number][] = [];
-  for (const entry of repair.runs) {
-    const result = await runOrReturnSkipReason(record.title, runtime, () => inspectDamage(record, entry, cluster, runtime));
-    const { regressions, removedByRun }: DamageInspection = 'why' in result ? { regressions: [result.why] } : result;
-    for (const text of regressions) found.add(text);
-    runs.push({ ...entry, ...omitUndefined({ removedByRun }) });
-  }
-  if (found.size === 0) return undefined;
-  const evidence = [...found].join('; ');
-  return { runs, isConfirmed: true, evidence: toSingleLine(runtime.redact?.(evidence) ?? evidence, maxReasonLength) };
+/** A machine that cannot be inspected has not passed. */
+async function reviewTurn(record: MachineRecord, turn: UnverifiedTurn, cluster: ClusterState, runtime: Runtime): Promise<UnverifiedTurn> {
+  const result = await runOrReturnSkipReason(record.title, runtime, () => inspectDamage(record, turn, cluster, runtime));
+  if (result === undefined) return { ...turn, isUnwatched: true, evidence: undefined };
+  const { regressions, removedByRun = turn.removedByRun }: DamageInspection = 'why' in result ? { regressions: [result.why] } : result;
+  if (regressions.length === 0) return { ...turn, verdict: 'passed' };
+  const text = [...new Set(regressions)].join('; ');
+  const evidence = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
+  return { ...turn, verdict: turn.verdict === 'unknown' ? 'broken' : turn.verdict, isUnwatched: false, removedByRun, evidence };
 }
 
+/** Returns `undefined` for a guest that was withdrawn from patching, which may no longer be entered. */
 async function inspectDamage(
   record: MachineRecord,
-  { run, title, removedByRun }: RepairState['runs'][number],
+  { run, title, removedByRun, isLost }: UnverifiedTurn,
   cluster: ClusterState,
   runtime: Runtime,
-): Promise<DamageInspection> {
+): Promise<DamageInspection | undefined> {
   const target = listInventoryTargets(cluster, runtime.config).find(({ row }) => row.title === record.title);
   const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === record.guest?.vmid);
   if (target === undefined) return { regressions: guest === undefined || guest.template ? [] : ['its state is unknown'] };
@@ -86,11 +67,13 @@ async function inspectDamage(
   const stored = await readRun(runtime.ports.store, run);
   // The readable part of a damaged journal is enough if it reaches the machine's first change, and so has its baseline.
   const state = stored.readable ? stored.state : stored.before && judgeTurn(title, stored.before) && stored.before;
-  if (state === undefined)
-    return {
-      regressions:
-        wasVerifiedSince || !target.row.enrolled ? [] : [`the journal of run ${run} is lost, so only its next update can verify it`],
-    };
+  if (state === undefined) {
+    if (!target.row.enrolled) return undefined;
+    // A later baseline lacks what is broken, so it cannot clear a guest that was seen to fail.
+    const needsPerson = guest !== undefined && isLost !== true;
+    const ending = needsPerson ? `proxroll updates ${guest.vmid} --accept can end this` : 'its next update can verify it';
+    return { regressions: wasVerifiedSince && !needsPerson ? [] : [`the journal of run ${run} is lost, so only ${ending}`] };
+  }
   const context = createEndedRunContext(runtime, cluster, state);
   if (target.kind === 'node')
     return {
@@ -100,8 +83,7 @@ async function inspectDamage(
       ],
     };
   const [step] = listTurnSteps(title, state);
-  // A guest that was withdrawn from patching may no longer be entered.
-  if (step !== undefined && !target.row.enrolled) return { regressions: [] };
+  if (step !== undefined && !target.row.enrolled) return undefined;
   if (guest !== undefined && valueOrDefault(guest.status, undefined)?.kind !== 'running') return { regressions: ['it is not running'] };
   const probed = await listProbeRegressions(title, context);
   if (step === undefined) return { regressions: probed };
@@ -117,26 +99,28 @@ async function inspectDamage(
   return { ...own, regressions: [...own.regressions, ...probed] };
 }
 
-/** Returns true if no run has to do the work any more that the problem is about. */
-function isObsolete(
-  problem: OpenProblem,
-  { title, guest, unconfirmedSchedule }: MachineRecord,
-  { rows }: Inventory,
-  cluster: ClusterState,
-  { config, stages }: Runtime,
-): boolean {
-  if (problem.kind === 'copy' || isWorsening(problem.kind) || problem.repair !== undefined) return false;
+/** Ends the work that no run has to do any more. Excluding a machine ends a skip, but a failure is only no longer watched. */
+function applyInventory(record: MachineRecord, { rows }: Inventory, cluster: ClusterState, { config, stages }: Runtime): MachineRecord {
+  const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault } = record;
+  if (unfinished.length === 0 && repositoryFault === undefined) return record;
   const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
-  if (row?.enrolled === false) return true;
-  // No refresh would end the problem of a machine with `upgrade: command`.
-  if (row !== undefined && problem.kind === 'repository') return row.reading?.isCommandOnly === true;
-  if (row !== undefined && problem.isOfCommand === true) return row.readError === undefined && row.hasUpdateCommand !== true;
-  const schedule = problem.schedule === undefined ? undefined : findSchedule(config, problem.schedule);
-  if (problem.kind === 'unpatched' && schedule !== undefined && schedule.name === unconfirmedSchedule) return false;
-  if (row !== undefined) return needsNothing(row, schedule?.config.upgrade === 'full' && config.upgrade !== 'full');
-  if (stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title))) return false;
-  // A skip may also name a whole stage. The next run of its schedule decides about that.
-  return problem.kind !== 'unpatched' || schedule === undefined;
+  const isUnwatched = row?.enrolled === false;
+  const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
+  const isObsolete = ({ work, result, schedule: name }: UnfinishedWork): boolean => {
+    if (isUnwatched) return result === 'skipped';
+    if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
+    const schedule = name === undefined ? undefined : findSchedule(config, name);
+    // A skip may also name a whole stage. The next run of its schedule decides about that.
+    if (result === 'skipped' && schedule !== undefined && (row === undefined || name === unconfirmedSchedule)) return false;
+    return row === undefined ? isRemoved : needsNothing(row, schedule?.config.upgrade === 'full' && config.upgrade !== 'full');
+  };
+  return {
+    ...record,
+    unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...work, isUnwatched })),
+    unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
+    // The package lists of such a machine are no longer refreshed.
+    repositoryFault: isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? undefined : repositoryFault,
+  };
 }
 
 /** @param countsSkippedUpdates - True if the problem's schedule installs more than the top-level `upgrade`, which a refresh applies. */

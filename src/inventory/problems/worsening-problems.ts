@@ -3,9 +3,10 @@ import type { Config } from '../../config/schema.ts';
 import { listNodeVerdicts } from '../../gates/open-damage.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
-import { findMachineRecord, findProblem, setProblem, type MachineRecord } from '../../model/records/machine-record.ts';
+import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
 import { toWorsening } from '../worsened-nodes.ts';
+import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
 
 export function updateWorseningProblems(
   records: readonly MachineRecord[],
@@ -15,22 +16,23 @@ export function updateWorseningProblems(
   if (cluster.updateTrials?.known === false) return records;
   const verdicts = listNodeVerdicts(cluster, config);
   const unrecorded = new Set(verdicts.map(({ record }) => record.node).filter((node) => findMachineRecord(records, node) === undefined));
-  return [...records, ...[...unrecorded].map((title) => ({ title, problems: [] }))].map((record) => {
+  return [...records, ...[...unrecorded].map((title): MachineRecord => ({ title }))].map((record) => {
     const { title } = record;
     if (title === findNodeInMaintenance(cluster, undefined)) return record;
     const own = verdicts.find((watched) => watched.record.node === title);
     const worsening = own && toWorsening(own);
+    const holdsKernel = worsening?.holdsKernel === true;
     const problem = worsening && {
-      summary: describeWorsening(worsening),
-      remedy: formatWorseningAdvice(title),
-      sinceMs: cluster.takenAtMs,
+      cause: describeWorsening(worsening),
+      advice: parseAdviceSteps(formatWorseningAdvice(title)),
+      holdsKernel,
+      sinceMs: record.worsening?.holdsKernel === holdsKernel ? record.worsening.sinceMs : cluster.takenAtMs,
     };
-    if (worsening?.holdsKernel === true) return setProblem(setProblem(record, 'possibly-worse', undefined), 'worse', problem);
     // What cannot be read ends no problem.
     const isUnknown =
       own?.verdict.problems.some((one) => one.isUnknown) === true ||
       cluster.nodes.some(({ name, host }) => name === title && !host.answered);
-    if (isUnknown && (problem === undefined || findProblem(record, 'worse') !== undefined)) return record;
-    return setProblem(setProblem(record, 'worse', undefined), 'possibly-worse', problem);
+    const isKept = isUnknown && !holdsKernel && (problem === undefined || record.worsening?.holdsKernel === true);
+    return isKept ? record : { ...record, worsening: problem };
   });
 }

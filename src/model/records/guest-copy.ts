@@ -1,5 +1,6 @@
 /** A snapshot or backup from before one of a guest's updates. */
 import { z } from 'zod';
+import { adviceSchema } from './turn-facts.ts';
 
 /**
  * - `unchecked`: a turn has made or used it, and it has not been looked up since.
@@ -19,12 +20,13 @@ export const guestCopySchema = z.object({
   /** It is missing for a snapshot. */
   backup: z.object({ storage: z.string(), node: z.string(), leftOut: z.array(z.string()).readonly() }).optional(),
   state: z.enum(copyStates),
-  /** Set if it is from before the guest's open damage or else its first open failure, or before an upgrade whose restart is still to come. */
-  heldFor: z.enum(['failure', 'restart']).optional(),
-  /** The problem that began in the last run, right after this copy. `moveHoldToNewProblem` decides whether it is held. */
-  precedes: z.enum(['failure', 'damage']).optional(),
+  /** How to go back to it. */
+  advice: adviceSchema.optional(),
+  problemSinceMs: z.number().optional(),
   /** True if it is not worth keeping even as the newest copy. */
   isObsolete: z.literal(true).optional(),
+  /** True if its own turn has left the guest healthy, so that not even `snapshot: keep` spares it. */
+  isReleased: z.literal(true).optional(),
   problem: z.object({ summary: z.string(), nextStep: z.string() }).optional(),
 });
 

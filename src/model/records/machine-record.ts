@@ -1,8 +1,9 @@
-/** What proxroll remembers about a node, guest or other machine between runs. */
+/** The facts that proxroll remembers about a node, guest or other machine. `open-problems.ts` derives its problems from them. */
 import { z } from 'zod';
 import { guestCopySchema } from './guest-copy.ts';
 import { guestFingerprintSchema } from './guest-fingerprint.ts';
 import { harmfulUpdateSchema } from './harmful-update.ts';
+import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnverifiedTurn } from './turn-facts.ts';
 
 /**
  * - `work-left`: the machine works, but a restart or other work remains.
@@ -30,36 +31,13 @@ export type TurnResult = (typeof turnResults)[number];
 export const problemKinds = ['damage', 'worse', 'failure', 'doubt', 'unpatched', 'possibly-worse', 'repository', 'copy'] as const;
 export type ProblemKind = (typeof problemKinds)[number];
 
-const repairStateSchema = z.object({
-  /** The first and the newest run that left damage. Their journals hold the baselines, under the title that the machine had then. */
-  runs: z.array(z.object({ run: z.string(), title: z.string(), removedByRun: z.array(z.string()).readonly().optional() })).readonly(),
-  /** False if an upgrade has failed, and nobody has looked at the machine since. */
-  isConfirmed: z.boolean(),
-  evidence: z.string().optional(),
+export const patchDatesSchema = z.object({
+  stage: z.string(),
+  failed: z.boolean(),
+  patchedAtMs: z.number().optional(),
+  /** The end of the first turn in which the `update` command did not succeed, unless it has succeeded since. */
+  updatePendingSinceMs: z.number().optional(),
 });
-
-export type RepairState = Readonly<z.infer<typeof repairStateSchema>>;
-
-const openProblemSchema = z.object({
-  kind: z.enum(problemKinds),
-  summary: z.string(),
-  remedy: z.string().optional(),
-  /** The parts of those texts that apply only while a snapshot or backup exists. */
-  copyNotes: z
-    .array(z.object({ copy: z.string(), text: z.string() }))
-    .readonly()
-    .optional(),
-  sinceMs: z.number(),
-  /** The run that the summary comes from. */
-  run: z.string().optional(),
-  schedule: z.string().optional(),
-  /** True if it is about the `update` command, so that a run without that command does not end it. */
-  isOfCommand: z.literal(true).optional(),
-  /** It is set for a doubt, and for damage that a refresh can see the end of. That of a device or a certificate ends with its next successful turn. */
-  repair: repairStateSchema.optional(),
-});
-
-export type OpenProblem = Readonly<z.infer<typeof openProblemSchema>>;
 
 export const machineRecordSchema = z.object({
   /** The name in plans and journals, such as `pve2` or `ct 110 (dns)`. */
@@ -70,7 +48,16 @@ export const machineRecordSchema = z.object({
   /** The last turn that was not skipped. */
   lastTurn: z.object({ run: z.string(), atMs: z.number(), result: z.enum(turnResults) }).optional(),
   /** The verified turn whose services the next refresh checks once more. */
-  recheck: z.object({ run: z.string(), title: z.string(), atMs: z.number() }).optional(),
+  recheck: unverifiedTurnSchema.pick({ run: true, title: true, copies: true }).extend({ atMs: z.number() }).optional(),
+  /** It is missing for a node. */
+  patchDates: patchDatesSchema.optional(),
+  /** The unfinished runs whose turn the record already includes, each with the number of its copy checks at that time. */
+  includedTurns: z.record(z.string(), z.number()).optional(),
+  unverified: z.array(unverifiedTurnSchema).readonly().optional(),
+  unfinished: z.array(unfinishedWorkSchema).readonly().optional(),
+  /** What the last refresh has seen of a node on a new kernel. */
+  worsening: faultSchema.extend({ holdsKernel: z.boolean() }).optional(),
+  repositoryFault: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
   /** What a rollback has not repaired, and whether it showed in a turn that restarted the guest. */
   unrelatedDamage: z.object({ items: z.array(z.string()).readonly(), followsRestart: z.boolean() }).optional(),
@@ -81,8 +68,8 @@ export const machineRecordSchema = z.object({
    * see its cause, such as a machine that is off every night, so only a run may end it.
    */
   unconfirmedSchedule: z.string().optional(),
-  /** There is at most one problem of each kind. */
-  problems: z.array(openProblemSchema).readonly(),
+  /** The copy from before the first upgrade whose restart is still to come. */
+  copyBeforeRestart: z.string().optional(),
   copies: z.array(guestCopySchema).readonly().optional(),
   /** A journal from before this time could not be read, so the record proves nothing about that period. */
   gapAtMs: z.number().optional(),
@@ -94,25 +81,25 @@ export function findMachineRecord(records: readonly MachineRecord[], title: stri
   return records.find((record) => record.title === title && record.isGone !== true);
 }
 
-export function findProblem(record: MachineRecord | undefined, kind: ProblemKind): OpenProblem | undefined {
-  return record?.problems.find((problem) => problem.kind === kind);
+/** Lists the turns whose baseline the machine has yet to pass, oldest first. */
+export function listUnpassedTurns(record: MachineRecord | undefined): readonly UnverifiedTurn[] {
+  return record?.unverified?.filter(({ verdict }) => verdict !== 'passed') ?? [];
 }
 
-/** Real damage comes before a doubt. */
-export function findPossibleDamage(record: MachineRecord | undefined): OpenProblem | undefined {
-  return findProblem(record, 'damage') ?? findProblem(record, 'doubt');
+export function findDamagingTurn(record: MachineRecord | undefined): UnverifiedTurn | undefined {
+  return listUnpassedTurns(record).find(({ verdict }) => verdict !== 'doubtful');
 }
 
 export function isWorsening(kind: ProblemKind): boolean {
   return kind === 'worse' || kind === 'possibly-worse';
 }
 
-export function hasOpenFailure(record: MachineRecord | undefined): boolean {
-  return (findProblem(record, 'damage') ?? findProblem(record, 'failure') ?? findProblem(record, 'doubt')) !== undefined;
-}
-
-/** Opens or updates the problem of this kind, or ends it if there are no details. A problem that is already open keeps its start. */
-export function setProblem(record: MachineRecord, kind: ProblemKind, details: Omit<OpenProblem, 'kind'> | undefined): MachineRecord {
-  const problem = details && { ...details, kind, sinceMs: findProblem(record, kind)?.sinceMs ?? details.sinceMs };
-  return { ...record, problems: problemKinds.flatMap((other) => (other === kind ? problem : findProblem(record, other)) ?? []) };
+/** A person gives up the machine's earlier states, and with them its copies. Work that a run will try again stays due. */
+export function acceptMachine(record: MachineRecord): MachineRecord {
+  return {
+    ...record,
+    recheck: undefined,
+    unverified: record.unverified?.map((turn) => ({ ...turn, verdict: 'passed' })),
+    unfinished: record.unfinished?.flatMap((work) => (work.isUnwatched === true ? [] : { ...work, copies: [] })),
+  };
 }

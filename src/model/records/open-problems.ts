@@ -1,7 +1,11 @@
-/** The list of open problems that `status`, the web UI, the metrics and the messages all show. */
+/** Derives the list of open problems that `status`, the web UI, the metrics and the messages all show. */
 import { omitUndefined } from '../omit-undefined.ts';
-import { problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
-import { parseAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
+import { listUnpassedTurns, problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
+import { formatAdviceLine, parseAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
+import { pluralize } from '../text/format.ts';
+import { describeCopy } from './guest-copy.ts';
+import { listHeldCopies } from './held-copies.ts';
+import type { Fault, UnverifiedTurn } from './turn-facts.ts';
 
 export interface MachineProblem {
   readonly machine: string;
@@ -39,18 +43,56 @@ export function formatDoubtAdvice(target: string): string {
 /** The most serious kind comes first, and within a kind the oldest problem. */
 export function listOpenProblems(records: readonly MachineRecord[]): readonly MachineProblem[] {
   return records
-    .flatMap(({ title, guest, problems }) =>
-      problems.map(({ kind, summary, remedy, sinceMs, run, repair }) => ({
-        machine: title,
-        kind,
-        summary,
-        sinceMs,
-        steps: parseAdviceSteps(remedy ?? ''),
-        ...(repair?.isConfirmed === false ? { isUnconfirmed: true as const } : {}),
-        ...omitUndefined({ vmid: guest?.vmid, remedy, run, evidence: repair?.evidence }),
-      })),
-    )
+    .flatMap((record) => problemKinds.flatMap((kind) => toProblem(record, kind, listFaults(record, kind))))
     .sort((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind) || a.sinceMs - b.sinceMs);
+}
+
+type AnyFault = Fault & Partial<UnverifiedTurn>;
+
+function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
+  const { unfinished = [], worsening, repositoryFault, copies = [], isGone } = record;
+  const listWork = (wanted: string): readonly AnyFault[] => unfinished.filter(({ result }) => result === wanted).reverse();
+  if (isGone === true) return [];
+  switch (kind) {
+    case 'damage':
+      return [...listUnpassedTurns(record).filter(({ verdict }) => verdict !== 'doubtful'), ...listWork('damaged')];
+    case 'doubt':
+      return listUnpassedTurns(record).filter(({ verdict }) => verdict === 'doubtful');
+    case 'failure':
+      return listWork('failed');
+    case 'unpatched':
+      return listWork('skipped');
+    case 'repository':
+      return repositoryFault === undefined ? [] : [repositoryFault];
+    case 'copy':
+      return copies.flatMap(({ problem, atMs, problemSinceMs: sinceMs = atMs }) =>
+        problem === undefined ? [] : { cause: problem.summary, advice: parseAdviceSteps(problem.nextStep), sinceMs },
+      );
+    default:
+      return worsening?.holdsKernel === (kind === 'worse') ? [worsening] : [];
+  }
+}
+
+/** A machine has one problem of each kind. It offers only a copy that stays for as long as the problem does. */
+function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly AnyFault[]): readonly MachineProblem[] {
+  const [first, ...others] = faults;
+  if (first === undefined) return [];
+  const held = listHeldCopies(record).filter(({ name = '' }) => faults.some(({ copies }) => copies?.includes(name)));
+  const steps = [
+    ...first.advice,
+    ...held.reverse().flatMap((copy) => copy.advice ?? { text: `${describeCopy(copy)} is from before that` }),
+  ];
+  const details = omitUndefined({
+    vmid: record.guest?.vmid,
+    run: first.run || undefined,
+    remedy: formatAdviceLine(steps) || undefined,
+    evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
+    isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,
+    isUnwatched: faults.every(({ isUnwatched }) => isUnwatched === true) || undefined,
+  } as const);
+  const summary =
+    kind === 'copy' && others.length > 0 ? `${first.cause} (and ${pluralize(others.length, 'similar problem')})` : first.cause;
+  return [{ machine: record.title, kind, summary, steps, sinceMs: Math.min(...faults.map(({ sinceMs }) => sinceMs)), ...details }];
 }
 
 /** An upgrade that fails and leaves damage opens two problems with the same text. A reader needs only the first. */

@@ -4,7 +4,7 @@ import { splitAdvice } from './advice-parts.ts';
 export interface AdviceStep {
   /** It is empty if the command needs no introduction. */
   readonly text: string;
-  readonly command?: string;
+  readonly command?: string | undefined;
 }
 
 /** Converts advice that a journal has stored as one line. */
@@ -14,4 +14,8 @@ export function parseAdviceSteps(advice: string): readonly AdviceStep[] {
     if (kind === 'command') return [{ text: previous?.kind === 'prose' ? previous.text.replace(/:$/, '') : '', command: text }];
     return next?.kind === 'command' ? [] : [{ text }];
   });
+}
+
+export function formatAdviceLine(steps: readonly AdviceStep[]): string {
+  return steps.map(({ text, command = '' }) => [text, command].filter((part) => part !== '').join(': ')).join('; ');
 }

@@ -13,7 +13,7 @@ import { summarizePendingUpdates } from '../os-patching/inspection.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
 import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine.ts';
 import { findSelectionProblem, getNotRunningSkipReason } from './select-guests.ts';
-import { readHistoryWithRecentRuns } from '../../engine/journal/metrics-history.ts';
+import { findMachineRecord } from '../../model/records/machine-record.ts';
 import { readPatchHistory } from '../os-patching/withhold-updates.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
@@ -25,7 +25,6 @@ export async function listGuestUpdateStatuses(
   const all = cluster.guests.known ? cluster.guests.value : [];
   const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));
   const { store, shell, clock } = runtime.ports;
-  const { machines = {} } = (await readHistoryWithRecentRuns(store)).history;
   const inventory = await readInventory(store);
   const storedRows = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row]) : []);
   const history = await readPatchHistory(runtime.ports.store, cluster);
@@ -33,7 +32,7 @@ export async function listGuestUpdateStatuses(
     wanted.map(async (guest): Promise<GuestListRow> => {
       const { vmid, kind, name, node } = guest;
       const stored = storedRows.get(formatGuestTitle(guest));
-      const patchedAtMs = machines[formatGuestTitle(guest)]?.patchedAtMs ?? stored?.lastPatchedAtMs;
+      const patchedAtMs = findMachineRecord(history.records, formatGuestTitle(guest))?.patchDates?.patchedAtMs ?? stored?.lastPatchedAtMs;
       const listed = {
         vmid,
         kind,

@@ -5,6 +5,7 @@ import { readMachineRecords } from '../../../src/engine/records/record-store.ts'
 import { buildContainer, NightlySite, securityFix } from './nightly-site.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
 async function breakWiki(settings = 'true'): Promise<NightlySite> {
   const site = await NightlySite.create(
@@ -66,8 +67,8 @@ for (const version of ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'])
     );
     const disk = new SimDisk(new VirtualClock());
     disk.files.set(`runs/${/"run":"([^"]+)"/.exec(text)?.[1]}/journal.jsonl`, text);
-    const open = (await readMachineRecords(disk.open())).flatMap(({ lastTurn, problems }) =>
-      problems.map(({ kind }) => [lastTurn?.result, kind]),
+    const open = (await readMachineRecords(disk.open())).flatMap((record) =>
+      listOpenProblems([record]).map(({ kind }) => [record.lastTurn?.result, kind]),
     );
     assert.deepEqual(open, [['rolled-back', 'failure']]);
   });

@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replayJournalEntries } from '../../../src/engine/journal/run-state-reducer.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
-import { findCopyOfTurn, moveHoldToNewProblem, updateCopies } from '../../../src/engine/records/run-copies.ts';
+import { findCopyOfTurn, addCopiesOfRun } from '../../../src/engine/records/run-copies.ts';
 import type { CopyCheck, GuestCopy } from '../../../src/model/records/guest-copy.ts';
-import type { OpenProblem } from '../../../src/model/records/machine-record.ts';
+import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildTurnEvents, currentRun, title, type TurnSpec } from '../../stages/os-patching/backup/backup-turn.ts';
+import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
+import { applyRunToRecord, applyRunToRecords } from '../../../src/engine/records/apply-run.ts';
+import { listHeldCopies } from '../../../src/model/records/held-copies.ts';
+import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
 const nowMs = 100;
 const backup = { storage: 'nas', node: 'pve2', leftOut: [] };
@@ -34,112 +38,136 @@ const check = (checked: GuestCopy, state: CopyCheck['state'], subject = title): 
 });
 const turn = (spec: Partial<TurnSpec> = {}): readonly RunEvent[] =>
   buildTurnEvents({ done: ['look', 'vzdump', 'upgrade', 'prove'], volume: 'new', end: {}, ...spec });
-const old = (kind: 'failure' | 'damage'): OpenProblem => ({ kind, summary: '', sinceMs: 1, run: 'run-a' });
-const fresh = (kind: 'failure' | 'damage'): OpenProblem => ({ kind, summary: '', sinceMs: nowMs, run: currentRun });
 const command = (detail: string): readonly RunEvent[] =>
   turn({ done: ['vzdump', 'update-app', 'prove'] }).map((event) =>
     event.type === 'step.done' && event.step.endsWith('update-app') ? { ...event, detail } : event,
   );
 
 const [a, b] = [copy('a'), copy('b')];
-const [held, beforeRestart, snapshot] = [
-  copy('a', { heldFor: 'failure' }),
-  copy('a', { heldFor: 'restart' }),
-  copy('a', { backup: undefined }),
-];
+const snapshot = copy('a', { backup: undefined });
+const guest = { kind: 'lxc', vmid: 120, name: 'media' } as const;
+const [damaged, repaired] = [{ unverified: [buildUnverifiedTurn('broken', 'a')] }, { unverified: [buildUnverifiedTurn('passed', 'a')] }];
+const failing = { unfinished: [buildFailedCommand('a')] };
+const damage = turn({ end: { failed: true }, done: ['vzdump', 'upgrade'] });
 const [failed, restartLeft] = [{ end: { failed: true } }, { end: { left: ['a restart is due'] } }] as const;
 const declined: RunEvent = { type: 'warned', subject: title, headline: 'it declined', advice: '', isRemainingWork: true };
+const usedIsKept = check({ ...a, run: currentRun, atMs: nowMs, name: 'new' }, 'kept');
 const usedIsForeign = check({ ...a, run: currentRun, atMs: nowMs, name: 'new' }, 'foreign');
 
 const updates: readonly (readonly [
   what: string,
   before: readonly GuestCopy[],
-  problems: readonly OpenProblem[],
+  facts: Partial<MachineRecord>,
   events: readonly RunEvent[],
   after: string,
 ])[] = [
-  ['a first backup', [], [], turn(), 'new'],
-  ['a turn that relies on a recorded backup', [a, b], [], turn({ volume: 'b' }), 'a, b'],
-  ['a copy that was found', [], [], [check(b, 'kept'), check(a, 'kept')], 'a, b'],
-  ['a deletion', [a, b], [], [check(a, 'deleting'), check(a, 'gone'), check(b, 'gone', 'ct 121')], 'b'],
+  ['a first backup', [], {}, turn(), 'new'],
+  ['a turn that relies on a recorded backup', [a, b], {}, turn({ volume: 'b' }), 'a, b'],
+  ['a copy that was found', [], {}, [check(b, 'kept'), check(a, 'kept')], 'a, b'],
+  ['a deletion', [a, b], {}, [check(a, 'deleting'), check(a, 'gone'), check(b, 'gone', 'ct 121')], 'b'],
   [
     'a new look at marked copies',
-    [held, copy('b', { isObsolete: true })],
-    [],
+    [a, copy('b', { isObsolete: true })],
+    damaged,
     [check(a, 'unprotected'), check(b, 'kept')],
     'a for failure, b obsolete',
   ],
-  ['a takeover by the administrator', [held, b], [], [check(a, 'foreign'), check(b, 'foreign')], 'a for failure'],
+  ['a takeover by the administrator', [a, b], damaged, [check(a, 'foreign'), check(b, 'foreign')], 'a for failure'],
+  ["the administrator's deletion of the held copy", [a, b], failing, [check(a, 'gone'), check(b, 'deleting')], 'b'],
+  ['a first failure', [a], {}, [...turn(failed), usedIsKept], 'a, new for failure'],
+  ['first damage', [a], {}, [...damage, usedIsKept], 'a, new for failure'],
+  ['damage whose backup has not been looked up', [a], {}, damage, 'a for failure, new for failure'],
+  ['a failure without a new copy', [a, b, copy('c')], {}, turn({ ...failed, done: ['upgrade'] }), 'a, b, c for failure'],
   [
-    'our deletion of the held copy during a failure',
-    [held, b],
-    [old('failure')],
-    [check(a, 'deleting'), check(a, 'gone')],
-    'b for failure',
+    'a failure that later copies have followed',
+    [a, copy('b', { isObsolete: true }), copy('c', { atMs: 101 })],
+    {},
+    turn({ ...failed, done: ['upgrade'] }),
+    'a for failure, b obsolete, c',
   ],
-  ['our deletion of the held copy without a failure', [held, b], [], [check(a, 'deleting'), check(a, 'gone')], 'b'],
-  ["the administrator's deletion of the held copy", [held, b], [old('failure')], [check(a, 'gone'), check(b, 'deleting')], 'b'],
-  ['a first failure', [a], [fresh('failure')], turn(failed), 'a, new for failure'],
-  ['first damage', [a], [fresh('damage')], turn({ ...failed, done: ['vzdump', 'upgrade'] }), 'a, new for failure'],
-  ['a failure without a new copy', [a, b, copy('c')], [], turn({ ...failed, done: ['upgrade'] }), 'a, b, c for failure'],
-  ["a failure after the administrator's backup", [a], [], [...turn(failed), usedIsForeign], 'a for failure, new for failure'],
-  ['a repeated failure', [held, b], [old('failure')], turn(failed), 'a for failure, b, new'],
-  ['repeated damage', [held], [old('damage')], turn(failed), 'a for failure, new'],
-  ['a failure after a repair', [held, b], [fresh('failure')], turn(failed), 'a for failure, b, new before failure'],
-  ['damage after a harmless failure', [held], [fresh('damage'), old('failure')], turn(failed), 'a for failure, new before damage'],
+  ["a failure after the administrator's backup", [a], {}, [...turn(failed), usedIsForeign], 'a for failure, new for failure'],
+  ['a repeated failure', [a, b], failing, turn(failed), 'a for failure, b, new'],
+  ['repeated damage', [a], damaged, damage, 'a for failure, new'],
+  ['a failure after a repair', [a, b], repaired, [...turn(failed), usedIsKept], 'a, b, new for failure'],
+  ['damage after a harmless failure', [a], failing, [...damage, usedIsKept], 'a, new for failure'],
+  ['an upgrade that works', [a], repaired, turn(), 'a, new'],
+  ['an upgrade and a restart that work', [a], repaired, turn({ done: ['upgrade', 'restart', 'prove'] }), 'a'],
+  ['an upgrade while damage is open', [a, copy('b', { backup: undefined })], damaged, turn(), 'a for failure, b, new'],
   [
-    'the night after a new failure',
-    [held, copy('b', { precedes: 'failure' }), copy('c', { heldFor: 'restart' })],
-    [],
-    [],
-    'a, b for failure, c for restart',
+    'an upgrade whose snapshot could not be deleted',
+    [a],
+    damaged,
+    turn({ done: ['snapshot', 'upgrade', 'prove'] }),
+    'a for failure, new obsolete released',
   ],
-  ['the night after damage that lasts', [held, copy('b', { precedes: 'damage' })], [old('damage')], [], 'a, b for failure'],
-  ['the night after damage that was none', [held, copy('b', { precedes: 'damage' })], [], [], 'a for failure, b'],
-  ['an upgrade that works', [held], [], turn(), 'a, new'],
-  ['an upgrade and a restart that work', [held], [], turn({ done: ['upgrade', 'restart', 'prove'] }), 'a'],
-  ['an upgrade while a failure is open', [held, copy('b', { backup: undefined })], [old('failure')], turn(), 'a for failure, b, new'],
-  ['an upgrade whose command declines', [held], [], [declined, ...turn({ end: { left: ['it declined'] } })], 'a for failure, new'],
-  ['a restart alone', [held, copy('b', { heldFor: 'restart' })], [], turn({ done: ['restart', 'prove'] }), 'a for failure, b'],
-  ['an upgrade that makes a snapshot needless', [snapshot], [], turn(), 'a obsolete, new'],
-  ['an upgrade that leaves a restart', [held], [], turn(restartLeft), 'a, new for restart'],
-  ['a second upgrade that leaves a restart', [beforeRestart, b], [], turn(restartLeft), 'a for restart, b, new'],
-  ['a restart left behind the held copy', [held], [old('failure')], turn({ ...restartLeft, volume: 'a' }), 'a for failure'],
+  ['an upgrade whose command declines', [a], repaired, [declined, ...turn({ end: { left: ['it declined'] } })], 'a for failure, new'],
+  ['a restart alone', [a, b], { ...repaired, copyBeforeRestart: 'b' }, turn({ done: ['restart', 'prove'] }), 'a for failure, b'],
+  ['an upgrade that makes a snapshot needless', [snapshot], {}, turn(), 'a obsolete, new'],
+  ['an upgrade that leaves a restart', [a], repaired, turn(restartLeft), 'a, new for restart'],
+  ["a restart left behind the administrator's backup", [], {}, [...turn(restartLeft), usedIsForeign], 'new for restart'],
+  ['a second upgrade that leaves a restart', [snapshot, b], { copyBeforeRestart: 'a' }, turn(restartLeft), 'a for restart, b, new'],
+  ['a restart left behind the held copy', [a], failing, turn({ ...restartLeft, volume: 'a' }), 'a for failure for restart'],
   [
     'a turn that has not ended',
-    [held],
-    [],
+    [a],
+    repaired,
     [{ type: 'node.done', node: 'pve1', packages: 1, rebooted: false, left: [] }, ...turn().slice(0, -1)],
     'a for failure, new for restart',
   ],
-  ['a turn that has only made its backup', [a], [], turn({ done: ['vzdump'] }).slice(0, -1), 'a, new'],
-  ['a turn whose upgrade never began', [a], [], turn({ done: ['vzdump'], waiting: ['upgrade'] }), 'a, new obsolete'],
-  ['a turn without a change that relied on an earlier backup', [a], [], turn({ done: ['vzdump'], volume: 'a' }), 'a'],
-  ['a command that declined', [held], [], command('declined'), 'a for failure, new obsolete'],
-  ['a command that was not run', [held], [], command('not run'), 'a for failure, new obsolete'],
+  ['a turn that has only made its backup', [a], {}, turn({ done: ['vzdump'] }).slice(0, -1), 'a, new'],
+  ['a turn whose upgrade never began', [a], {}, turn({ done: ['vzdump'], waiting: ['upgrade'] }), 'a, new obsolete released'],
+  ['a turn without a change that relied on an earlier backup', [a], {}, turn({ done: ['vzdump'], volume: 'a' }), 'a'],
+  ['a command that declined', [a], repaired, command('declined'), 'a for failure, new obsolete released'],
+  ['a command that was not run', [a], repaired, command('not run'), 'a for failure, new obsolete released'],
 ];
-for (const [what, before, problems, events, after] of updates)
+for (const [what, copies, facts, events, after] of updates)
   test(`the copies after ${what} are: ${after}`, () => {
-    const { copies = [] } = updateCopies({ title, problems, copies: before }, buildState(...events));
-    const marked = copies.map(({ name, heldFor, precedes, isObsolete }) =>
-      [name, heldFor && `for ${heldFor}`, precedes && `before ${precedes}`, isObsolete && 'obsolete'].filter(Boolean).join(' '),
+    const record = applyRunToRecord({ title, guest, copies, ...facts }, buildState(...events));
+    const marked = record.copies?.map((one) =>
+      [
+        one.name,
+        listHeldCopies(record).includes(one) && 'for failure',
+        one.name === record.copyBeforeRestart && 'for restart',
+        one.isObsolete && 'obsolete',
+        one.isReleased && 'released',
+      ]
+        .filter(Boolean)
+        .join(' '),
     );
-    assert.equal(marked.join(', '), after);
+    assert.equal(marked?.join(', '), after);
   });
 
 test("leaves a record as it is after another guest's turn, or a deletion that has only begun", () => {
-  assert.deepEqual(updateCopies({ title: 'ct 121', problems: [] }, buildState(...turn())), { title: 'ct 121', problems: [] });
-  const record = { title, problems: [old('failure')], copies: [a] };
-  assert.deepEqual(updateCopies(record, buildState(check(a, 'deleting'))), record);
-  assert.deepEqual(moveHoldToNewProblem(undefined, currentRun), []);
+  assert.deepEqual(addCopiesOfRun({ title: 'ct 121' }, buildState(...turn())), { title: 'ct 121' });
+  assert.deepEqual(addCopiesOfRun({ title, copies: [a] }, buildState(check(a, 'deleting'))), { title, copies: [a] });
 });
 
-test('keeps one open problem for all troubled copies', () => {
+test('counts a turn when it ends, and not again when its run ends after a repair', () => {
+  const state = buildState(...damage, check(a, 'kept'));
+  const waiting = applyRunToRecords([], state);
+  assert.deepEqual(
+    listOpenProblems(waiting).map(({ kind }) => kind),
+    ['damage'],
+  );
+  const ended = applyRunToRecords(
+    waiting.map((record) => ({ ...record, unverified: [], copies: [] })),
+    { ...state, phase: 'finished' },
+  );
+  assert.deepEqual([listOpenProblems(ended), ended[0]?.copies, ended[0]?.includedTurns], [[], [], {}]);
+});
+
+test('keeps one open problem for all troubled copies, since the first of them', () => {
   const problem = { summary: 'it is stuck', nextStep: 'free it' };
-  const listProblems = (...copies: readonly GuestCopy[]): readonly OpenProblem[] =>
-    updateCopies({ title, problems: [], copies }, buildState()).problems;
-  assert.deepEqual(listProblems(a, copy('b', { problem })), [{ kind: 'copy', summary: 'it is stuck', remedy: 'free it', sinceMs: nowMs }]);
-  assert.equal(listProblems(copy('a', { problem }), copy('b', { problem }))[0]?.summary, 'it is stuck (and 1 similar problem)');
+  const state = buildState(check(copy('b', { problem }), 'undeletable'));
+  const describe = (...copies: readonly GuestCopy[]): string =>
+    listOpenProblems([addCopiesOfRun({ title, copies }, state)])
+      .map(({ kind, summary, remedy, sinceMs }) => `${kind} ${sinceMs}: ${summary}; ${remedy}`)
+      .join();
+  assert.equal(describe(a, b), 'copy 100: it is stuck; free it');
+  assert.equal(
+    describe(copy('a', { problem, problemSinceMs: 9 }), copy('b', { problem, problemSinceMs: 7 })),
+    'copy 7: it is stuck (and 1 similar problem); free it',
+  );
 });
 
 const made = { run: currentRun, atMs: nowMs };

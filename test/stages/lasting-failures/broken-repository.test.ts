@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readMachineRecords } from '../../../src/engine/records/record-store.ts';
+import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { app, FailingSite, fix } from './site.ts';
 
 const expiredKey = 'The following signatures were invalid: EXPKEYSIG 0123456789ABCDEF';
@@ -12,7 +12,7 @@ async function createSite(config = ''): Promise<FailingSite> {
 }
 
 async function listProblems({ program }: FailingSite): Promise<readonly string[]> {
-  return (await readMachineRecords(program.disk.open())).flatMap(({ problems }) => problems.map(({ kind }) => kind));
+  return (await readOpenProblems(program.disk.open())).map(({ kind }) => kind);
 }
 
 test('installs from the working repositories, and keeps the broken one as a problem until it is repaired', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../../sim/packages/apt.ts';
-import { omitSnapshotAge } from '../../../src/engine/records/copy-notes.ts';
+import { omitSnapshotAge } from '../../../src/engine/records/turn-notes.ts';
 import { app, FailingSite, fix } from './site.ts';
 
 /** Returns the days of March from which the text names a snapshot or backup. */

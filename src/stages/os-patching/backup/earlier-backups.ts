@@ -77,7 +77,7 @@ export async function makeRoomForBackup(
     volumes.some((other) => other.volume === name && findOwningRun(other) !== undefined);
   const candidates = tracker
     .list()
-    .filter((copy) => copy.state === 'kept' && copy.heldFor !== 'failure' && tracker.isHistoryComplete(copy) && isListed(copy.name));
+    .filter((copy) => copy.state === 'kept' && !tracker.isHeld(copy) && tracker.isHistoryComplete(copy) && isListed(copy.name));
   const corrupt = candidates.find(({ name }) => volumes.some(({ volume, isCorrupt }) => volume === name && isCorrupt === true));
   const spare = corrupt ?? candidates.at(-1);
   if (shortage === undefined || spare === undefined) return shortage;

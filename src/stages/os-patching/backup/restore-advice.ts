@@ -2,7 +2,7 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import { findCopyOfTurn, moveHoldToNewProblem } from '../../../engine/records/run-copies.ts';
+import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 import { judgeTurn } from '../../../engine/records/turn-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -12,6 +12,9 @@ import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { buildRestoreOptions, mountOptionsQuery } from '../clients/container-mounts.ts';
 import { describeCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
+import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
+import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 
 export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   const result = judgeTurn(step.node, context.state());
@@ -31,12 +34,17 @@ async function describeRestores(
   if (ref === undefined) return [];
   const { guests, nodes } = context.getClusterState();
   const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === ref.vmid);
-  const copies = moveHoldToNewProblem(await readRecordBeforeRun(title, context), context.state().run);
-  const held = copies.filter(({ heldFor }) => heldFor === 'failure').at(-1) ?? copies.find(({ heldFor }) => heldFor === 'restart');
+  const record = (await readRecordBeforeRun(title, context)) ?? { title };
+  // This turn's copy replaces that of a repaired failure, and after damage also that of a harmless one.
+  const isDamaged = listUnpassedTurns(applyRunToRecord(record, context.state())).some(({ verdict }) => verdict !== 'unknown');
+  const beforeFailure = listHeldCopies({ ...record, unverified: listUnpassedTurns(record), ...(isDamaged ? { unfinished: [] } : {}) }).at(
+    -1,
+  );
+  const held = beforeFailure ?? record.copies?.find(({ name }) => name === record.copyBeforeRestart);
   const notes: string[] = [];
   const snapshots = guest?.config.known === true ? (guest.config.value.snapshots ?? []) : [];
-  if (held?.heldFor === 'failure' && snapshots.some((name) => name === held.name))
-    notes.push(`${describeCopy(held)} from before its first failure stays too`);
+  if (beforeFailure !== undefined && snapshots.some((name) => name === beforeFailure.name))
+    notes.push(`${describeCopy(beforeFailure)} from before its first failure stays too`);
   for (const { run, name: volume, backup } of (current?.name === held?.name ? [held] : [current, held]).flatMap((copy) => copy ?? [])) {
     if (backup === undefined || volume === undefined || nodes.every(({ name }) => name !== backup.node)) continue;
     const { storage, node, leftOut } = backup;

@@ -12,6 +12,7 @@ import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/run/health.ts';
 import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
+import { listHeldCopies } from '../../../model/records/held-copies.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -32,7 +33,7 @@ async function isPreviousJournalDamaged(context: RunContext): Promise<boolean> {
 export class CopyTracker {
   /** @param unhealthy - The result of the final health check, which is not in the journal yet. */
   static async open(title: string, context: RunContext, unhealthy: readonly HealthProblem[] = []): Promise<CopyTracker> {
-    const record = (await readRecordBeforeRun(title, context)) ?? { title, problems: [] };
+    const record = (await readRecordBeforeRun(title, context)) ?? { title };
     const hasGap = record.copies !== undefined && (await (context.perRun.isPreviousJournalDamaged ??= isPreviousJournalDamaged(context)));
     return new CopyTracker(hasGap ? { ...record, gapAtMs: context.state().beganAtMs } : record, context, unhealthy);
   }
@@ -47,8 +48,16 @@ export class CopyTracker {
     this.#unhealthy = unhealthy;
   }
 
+  #getRecord(): MachineRecord {
+    return applyRunToRecord(this.#before, { ...this.context.state(), unhealthy: this.#unhealthy });
+  }
+
   list(): readonly GuestCopy[] {
-    return applyRunToRecord(this.#before, { ...this.context.state(), unhealthy: this.#unhealthy }).copies ?? [];
+    return this.#getRecord().copies ?? [];
+  }
+
+  isHeld(copy: GuestCopy): boolean {
+    return listHeldCopies(this.#getRecord()).some((held) => isSameCopy(held, copy));
   }
 
   /**
@@ -63,8 +72,9 @@ export class CopyTracker {
     // While the guest's name is unknown, so is the setting of an entry with that name.
     const keepsSnapshot =
       guest !== undefined && (guest.name === '' || getGuestSettings(this.context.runtime.config, guest).snapshot === 'keep');
-    const copies = this.list().filter(({ name = '' }) => !ignored.includes(name));
-    return listSurplusCopies(copies, run, keepsSnapshot).filter(
+    const record = this.#getRecord();
+    const copies = record.copies?.filter(({ name = '' }) => !ignored.includes(name));
+    return listSurplusCopies({ ...record, copies }, run, keepsSnapshot).filter(
       (copy) => (copy.backup !== undefined || copy.run !== run) && !failed.some((check) => isSameCopy(check.copy, copy)),
     );
   }
@@ -91,7 +101,7 @@ export class CopyTracker {
     await this.context.record({ type: 'copy.checked', subject: this.#before.title, copy: check });
   }
 
-  /** The copy of a run that waits for its window reaches the record when that run ends. */
+  /** The copy of a run that waits for its window reaches the record when the guest's turn ends. */
   async recordUnconfirmed(copy: CopyCheck, remedy: string): Promise<void> {
     const stored = await readRun(this.context.runtime.ports.store, copy.run);
     if (stored.readable && !isRunOver(stored.state)) return;

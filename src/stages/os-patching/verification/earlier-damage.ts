@@ -5,14 +5,14 @@ import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { findProblem } from '../../../model/records/machine-record.ts';
+import { findDamagingTurn } from '../../../model/records/machine-record.ts';
 import { compareHealth } from './compare-health.ts';
 import { observeMachine, type MachineObservation } from './observe-machine.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
 import { omitEditedChecks } from './service-probes.ts';
 
 export async function warnOfEarlierDamage(step: MachineStep, { lists }: MachineObservation, context: RunContext): Promise<void> {
-  const { run } = findProblem(await readRecordBeforeRun(step.node, context), 'damage') ?? {};
+  const { run } = findDamagingTurn(await readRecordBeforeRun(step.node, context)) ?? {};
   const stored = run === undefined ? undefined : await readRun(context.runtime.ports.store, run);
   if (stored?.readable !== true) return;
   const baseline = (getStepRecoveryData(stored.state, getSiblingStepId(step, 'look')) ?? {}) as MachineHealthBaseline;

@@ -8,7 +8,6 @@ import {
 } from '../../../../src/stages/os-patching/backup/earlier-backups.ts';
 import { node } from '../../../builders/cluster.ts';
 import { BackupTurn, buildStep, buildTurnEvents, currentRun, firstRun, hourMs, type TurnSpec } from './backup-turn.ts';
-import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import {
   addBackup,
   addSnapshot,
@@ -17,6 +16,7 @@ import {
   getRun,
   listBackups,
   storeCopies,
+  type HeldCopy,
   undeletable,
 } from '../copies/recorded-copies.ts';
 
@@ -142,7 +142,7 @@ const [mine, held] = [{ state: 'foreign' }, { heldFor: 'failure' }] as const;
 const shortages: readonly (readonly [
   what: string,
   limit: number,
-  copies: readonly Partial<GuestCopy>[],
+  copies: readonly Partial<HeldCopy>[],
   left: readonly number[],
   hasRoom: boolean,
 ])[] = [

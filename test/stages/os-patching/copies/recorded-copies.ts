@@ -10,13 +10,17 @@ import { listGuestBackups } from '../../../../src/stages/os-patching/backup/back
 import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
 import type { ListedBackups } from '../../../../src/stages/os-patching/copies/own-backups.ts';
 import { title, type BackupTurn } from '../backup/backup-turn.ts';
+import { buildUnverifiedTurn } from '../../../model/records/turn-fixtures.ts';
+
+/** `storeCopies` adds the facts for which the copy is held. */
+export type HeldCopy = GuestCopy & { readonly heldFor?: 'failure' | 'restart' };
 
 export const getRun = (night: number): string => `2026020${night}-0400-0000`;
 export const getNightMs = (night: number): number => Date.UTC(2026, 1, night, 4);
 export const undeletable = { state: 'undeletable', problem: { summary: 'it is stuck', nextStep: 'free it' } } as const;
 
 /** Puts a protected backup on the storage, and returns its entry for the record. */
-export function addBackup(turn: BackupTurn, night: number, fields: Partial<GuestCopy> = {}, stored: Partial<SimBackup> = {}): GuestCopy {
+export function addBackup(turn: BackupTurn, night: number, fields: Partial<HeldCopy> = {}, stored: Partial<SimBackup> = {}): GuestCopy {
   const { run = getRun(night) } = fields;
   const atMs = getNightMs(night);
   const notes = `before the updates of proxroll run ${run} (edit this note to keep the backup)`;
@@ -24,7 +28,7 @@ export function addBackup(turn: BackupTurn, night: number, fields: Partial<Guest
   return { run, atMs, name, state: 'kept', backup: { storage: 'nas', node: 'pve2', leftOut: [] }, ...fields };
 }
 
-export function addSnapshot({ guest }: BackupTurn, night: number, fields: Partial<GuestCopy> = {}): GuestCopy {
+export function addSnapshot({ guest }: BackupTurn, night: number, fields: Partial<HeldCopy> = {}): GuestCopy {
   const { run = getRun(night) } = fields;
   guest.snapshots = [...guest.snapshots, `proxroll-${run}`];
   return { run, atMs: getNightMs(night), name: `proxroll-${run}`, state: 'kept', ...fields };
@@ -33,17 +37,26 @@ export function addSnapshot({ guest }: BackupTurn, night: number, fields: Partia
 /** Call this once, before anything reads the records. */
 export function storeCopies(
   { harness }: BackupTurn,
-  copies: readonly GuestCopy[],
+  copies: readonly HeldCopy[],
   fields: Partial<MachineRecord> = {},
   ...others: readonly MachineRecord[]
 ): Promise<CopyTracker> {
-  const record: MachineRecord = { title, guest: { kind: 'lxc', vmid: 120, name: 'media' }, problems: [], copies, ...fields };
+  const unverified = copies.flatMap(({ heldFor, name = '' }) => (heldFor === 'failure' ? buildUnverifiedTurn('broken', name) : []));
+  const copyBeforeRestart = copies.find(({ heldFor }) => heldFor === 'restart')?.name;
+  const record: MachineRecord = {
+    title,
+    guest: { kind: 'lxc', vmid: 120, name: 'media' },
+    unverified,
+    copyBeforeRestart,
+    copies,
+    ...fields,
+  };
   harness.disk.files.set('inventory/machines.json', JSON.stringify({ machines: [record, ...others] }));
   return harness.drive(CopyTracker.open(title, harness.context));
 }
 
 export function buildDestroyedGuest(vmid: number, ...copies: readonly GuestCopy[]): MachineRecord {
-  return { title: `ct ${vmid} (old)`, guest: { kind: 'lxc', vmid, name: 'old' }, isGone: true, problems: [], copies };
+  return { title: `ct ${vmid} (old)`, guest: { kind: 'lxc', vmid, name: 'old' }, isGone: true, copies };
 }
 
 export function getGuestFacts({ harness }: BackupTurn): GuestFacts {

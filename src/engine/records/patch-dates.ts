@@ -1,0 +1,24 @@
+/** Records when a machine that is no node was last patched, and since when its `update` command is due. */
+import type { MachineRecord } from '../../model/records/machine-record.ts';
+import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
+import { hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../journal/outcome.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
+
+export function updatePatchDates(record: MachineRecord, state: RunState): MachineRecord {
+  const turn = state.nodesDone.find(({ node }) => node === record.title);
+  if (turn?.stage === undefined) return record;
+  const { patchedAtMs, updatePendingSinceMs: sinceMs } = record.patchDates ?? {};
+  // An `update` command can exit with 0 without having changed anything, so it does not count as patching by itself.
+  const isPatched =
+    !hasTurnFailed(turn) && turn.isSkippedForFault !== true && !ranOnlyUpdateCommand(turn) && !wasOnlyWorkLeftUndone(turn, state);
+  // A turn that was skipped, or that failed at another step, says nothing about the command.
+  const stillSinceMs = hasTurnFailed(turn) || wasTurnSkipped(turn, state) ? sinceMs : undefined;
+  const patchDates = {
+    stage: turn.stage,
+    failed: hasTurnFailed(turn) || isUnhealthyAtEnd(turn.node, state),
+    patchedAtMs: isPatched ? turn.atMs : patchedAtMs,
+    updatePendingSinceMs: listRemainingWorkNotes(turn.node, state).length > 0 ? (sinceMs ?? turn.atMs) : stillSinceMs,
+  };
+  return { ...record, patchDates };
+}

@@ -1,0 +1,154 @@
+/** Records what a turn has left unverified or unfinished, and ends the unfinished work that it has done. */
+import { isSecurityUpdate } from '../../model/packages/package-set.ts';
+import { listLeftOutUpdates, withholdingTexts } from '../../model/packages/rejection-text.ts';
+import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
+import { addUnfinishedWork, addUnverifiedTurn, type UnfinishedWork } from '../../model/records/turn-facts.ts';
+import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
+import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
+import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
+import { listUnpatchedMachines } from '../journal/unpatched-machines.ts';
+import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
+import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
+import { findMachinePlan } from '../machines/turn-updates.ts';
+import { findScheduleOfRun } from '../schedules/holding-run.ts';
+import { listCopiesBeforeTurn } from './run-copies.ts';
+import { divideNotes } from './turn-notes.ts';
+
+export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
+  const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
+  if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
+  if (result === undefined && state.phase === 'abandoned') return record;
+  const skip = findFault(record.title, state) ?? findWaitForOtherMachines(record, state);
+  const unfinished = record.unfinished?.filter(
+    (work) => (work.result === 'skipped' && skip !== undefined) || !hasWorkSucceeded(work, record, state),
+  );
+  const { unconfirmedSchedule, ...confirmed } = record;
+  if (skip === undefined) return { ...(unconfirmedSchedule === findSchedule(state) ? confirmed : record), unfinished };
+  const work = listRemainingWorkNotes(record.title, state).length > 0 ? 'command' : 'packages';
+  const { fault } = describeTurn([skip.why], skip.remedy, record, state);
+  return { ...record, unfinished: addUnfinishedWork(unfinished, { ...fault, copies: [], work, result: 'skipped' }) };
+}
+
+export function updateDoubt(record: MachineRecord, state: RunState): MachineRecord {
+  const { title, lastTurn } = record;
+  const doubt = findDoubt(title, state);
+  if (doubt === undefined || lastTurn?.result === 'damaged') return record;
+  const turn = state.nodesDone.find(({ node }) => node === title);
+  const { fault, advised } = describeTurn(
+    turn === undefined || hasTurnFailed(turn) ? [doubt.headline] : turn.left,
+    doubt.advice,
+    record,
+    state,
+  );
+  return { ...advised, unverified: addUnverifiedTurn(record.unverified, { ...fault, title, verdict: 'doubtful' }) };
+}
+
+function findFault(title: string, state: RunState): UnpatchedMachine | undefined {
+  if (state.manualNode !== undefined || state.rollback !== undefined) return undefined;
+  const skippedMachines = state.plan?.skippedMachines.filter(({ subject }) => subject === title) ?? [];
+  const own = {
+    ...state,
+    ...(state.plan && { plan: { ...state.plan, skippedMachines } }),
+    // The turn of a node may have given a guest the restart that it needed.
+    nodesDone: state.nodesDone.filter(({ node, stage }) => node === title || stage === undefined),
+  };
+  return listUnpatchedMachines(own).find(({ subject, preventsSuccess }) => subject === title && preventsSuccess);
+}
+
+/** An update that has broken other machines keeps this one's problem open. A security fix also opens one. */
+function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<UnpatchedMachine, 'why' | 'remedy'> | undefined {
+  const set = findMachinePlan(record.title, state)?.set;
+  const reason =
+    set === undefined ? state.plan?.skippedMachines.find(({ subject }) => subject === record.title) : getNoUpgradeSkipReason(set);
+  const withheld = reason?.failedElsewhere;
+  const wasSkipped = record.unfinished?.some(({ result }) => result === 'skipped') === true;
+  if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
+  return { why: listLeftOutUpdates({ withheld }).join('; '), remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined) };
+}
+
+/** Returns whether the run has done the work, or shows that it is no longer wanted. */
+function hasWorkSucceeded({ work, result, schedule }: UnfinishedWork, record: MachineRecord, state: RunState): boolean {
+  const { title, lastTurn } = record;
+  const isSameSchedule = schedule !== undefined && schedule === findSchedule(state);
+  if (state.manualNode !== undefined || (state.rebootOnly !== undefined && !isSameSchedule && result !== 'skipped')) return false;
+  const turn = state.nodesDone.find(({ node }) => node === title);
+  const skipped = state.plan?.skippedMachines.find(({ subject }) => subject === title);
+  if (turn === undefined && skipped === undefined) return isSameSchedule && state.phase === 'finished' && result === 'skipped';
+  // Not every run includes the `update` command.
+  if (work === 'command') return turn?.ranUpdateCommand === true;
+  if (result === 'failed' && isFailedUpdateWithheld(record, state)) return false;
+  if (turn !== undefined) return lastTurn?.run === state.run;
+  return (skipped !== undefined && isSkippedAsUpToDate(skipped)) || (isSameSchedule && result === 'skipped');
+}
+
+/** Other updates may succeed while the command or a security fix is still rejected. */
+function isFailedUpdateWithheld({ title, harmfulUpdate }: MachineRecord, state: RunState): boolean {
+  const { withheld = [], withheldCommand } = findMachinePlan(title, state)?.set ?? {};
+  const isFixRejected = withheld.some((update) => update.cause === 'rejected' && isSecurityUpdate(update));
+  return withheldCommand !== undefined || (harmfulUpdate !== undefined && isFixRejected);
+}
+
+function addFailure(record: MachineRecord, state: RunState): MachineRecord {
+  const { title, unfinished } = record;
+  const result = record.lastTurn?.result;
+  const steps = [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.node === title);
+  const failedSteps = steps.filter(hasStepFailed).map(({ step }) => step);
+  const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
+  const work = failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
+  const copies = result === 'failed' || result === 'damaged' ? fault.copies : [];
+  const failed = { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'failed' }) };
+  const isSystem = record.guest !== undefined || steps.some(({ step }) => !step.kind.includes(':') || step.kind.startsWith('machines:'));
+  // The final check also names hooks, which are nothing that could be repaired.
+  if (result !== 'damaged' || (!isSystem && steps.length === 0)) return failed;
+  // The restart is part of the upgrade, and is still due when the machine is found to work.
+  const hasUpgradeFailed = failedSteps.some(isUpgradeStep) || (state.phase === 'finished' && steps.some(isRefusedRestart));
+  const isConfirmed =
+    !hasUpgradeFailed ||
+    isUnhealthyAtEnd(title, state) ||
+    steps.some((known) => hasStepFailed(known) && !isUpgradeStep(known.step) && !isRefusedRestart(known));
+  // An upgrade that has failed or was rejected remains to be done when the machine works again.
+  const isRejected = state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === true);
+  const base = hasUpgradeFailed || isRejected ? failed : advised;
+  if (!isSystem) return { ...base, unfinished: addUnfinishedWork(base.unfinished, { ...fault, work, result: 'damaged' }) };
+  return { ...base, unverified: addUnverifiedTurn(record.unverified, { ...fault, title, verdict: isConfirmed ? 'broken' : 'unknown' }) };
+}
+
+function hasStepFailed(known: StepState): boolean {
+  return known.status === 'done' ? known.detail === failedUpdateDetail : getEffectiveStepStatus(known) === 'in-flight';
+}
+
+function isRefusedRestart(known: StepState): boolean {
+  return isStepOfKind(known.step, 'restart') && known.status === 'in-flight' && known.wentDown !== true;
+}
+
+function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy = [] }: RunState): readonly string[] {
+  const notes = [
+    ...unhealthy.flatMap(({ subject, problem }) => (subject === title ? problem : [])),
+    ...([...nodesDone, ...unfinished].find(({ node }) => node === title)?.left ?? []),
+  ];
+  return notes.length === 0 ? ['the run ended before it was verified'] : notes;
+}
+
+/** In `advised`, the record's copies have the notes that are about them. */
+function describeTurn(
+  notes: readonly string[],
+  remedy: string | undefined,
+  record: MachineRecord,
+  state: RunState,
+): { readonly fault: Omit<UnfinishedWork, 'work' | 'result'>; readonly advised: MachineRecord } {
+  const { copies, ...texts } = divideNotes(
+    notes,
+    remedy ?? `fix that, then: proxroll ${formatCommandWithScope('run', state)}`,
+    record.copies,
+    state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
+  );
+  const sinceMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
+  const fault = { ...texts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
+  return { fault, advised: copies.length === 0 ? record : { ...record, copies } };
+}
+
+function findSchedule({ schedule, trigger }: RunState): string | undefined {
+  return findScheduleOfRun({ schedule: schedule?.name, trigger });
+}

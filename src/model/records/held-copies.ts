@@ -1,0 +1,23 @@
+/** Derives which of a guest's copies lead back to before a failure. Nothing may delete these. */
+import { isOwnCopy, type GuestCopy } from './guest-copy.ts';
+import type { MachineRecord } from './machine-record.ts';
+import type { UnverifiedTurn } from './turn-facts.ts';
+
+/**
+ * The copy from before the first damage stays until the guest passes that turn's baseline, and so does the one from before the first doubt.
+ * A guest that works keeps the copy from before its first failed update, or else that of a repaired one until its next upgrade.
+ */
+export function listHeldCopies({ copies = [], unverified = [], unfinished = [] }: MachineRecord): readonly GuestCopy[] {
+  const listCopiesBefore = (turn: Pick<UnverifiedTurn, 'copies'>): readonly GuestCopy[] => {
+    const existing = turn.copies.flatMap((name) => copies.find((copy) => copy.name === name) ?? []);
+    // The administrator's retention may prune their backup at any time, so the last of our own stays beside it.
+    return [...existing.slice(-1), ...existing.filter(isOwnCopy).slice(-1)];
+  };
+  const findFirst = (turns: readonly Pick<UnverifiedTurn, 'copies'>[]): readonly GuestCopy[] | undefined =>
+    turns.map(listCopiesBefore).find((found) => found.length > 0);
+  const [broken, doubtful, unknown, passed] = ['broken', 'doubtful', 'unknown', 'passed'].map((wanted) =>
+    findFirst(unverified.filter(({ verdict }) => verdict === wanted)),
+  );
+  const held = [broken ?? doubtful ?? findFirst([...unfinished].sort((a, b) => a.sinceMs - b.sinceMs)) ?? passed, doubtful, unknown].flat();
+  return copies.filter((copy) => held.includes(copy));
+}

@@ -1,0 +1,50 @@
+/** What a turn has left on a machine. These facts are stored when the turn ends, and only evidence or a person ends them. */
+import { z } from 'zod';
+
+export const adviceSchema = z.array(z.object({ text: z.string(), command: z.string().optional() })).readonly();
+
+/** The cause and the advice are only ever shown. */
+export const faultSchema = z.object({ cause: z.string(), advice: adviceSchema, sinceMs: z.number() });
+export type Fault = Readonly<z.infer<typeof faultSchema>>;
+
+const turnFaultSchema = faultSchema.extend({
+  run: z.string(),
+  /** The snapshots and backups from before the turn, oldest first. */
+  copies: z.array(z.string()).readonly(),
+  /** True while the machine is excluded from patching. */
+  isUnwatched: z.boolean().optional(),
+});
+
+/** A turn after which the machine did not pass its baseline. The run's journal has that baseline, under the machine's title at that time. */
+export const unverifiedTurnSchema = turnFaultSchema.extend({
+  title: z.string(),
+  /** The latest verdict against that baseline. It is `unknown` if an upgrade has failed, until the machine is inspected. */
+  verdict: z.enum(['unknown', 'broken', 'doubtful', 'passed']),
+  /** True if the journal was damaged before it showed how the turn ended. */
+  isLost: z.literal(true).optional(),
+  evidence: z.string().optional(),
+  removedByRun: z.array(z.string()).readonly().optional(),
+});
+export type UnverifiedTurn = Readonly<z.infer<typeof unverifiedTurnSchema>>;
+
+/** Work that a later turn has to do. Only a device or a certificate, which has no baseline, can be `damaged` here. */
+export const unfinishedWorkSchema = turnFaultSchema.extend({
+  work: z.enum(['packages', 'command']),
+  result: z.enum(['damaged', 'failed', 'skipped']),
+  schedule: z.string().optional(),
+});
+export type UnfinishedWork = Readonly<z.infer<typeof unfinishedWorkSchema>>;
+
+/** Each refresh checks all of their baselines, so a machine that fails every night keeps only its first turns and the newest. */
+const maxUnverifiedTurns = 4;
+
+export function addUnverifiedTurn(earlier: readonly UnverifiedTurn[] = [], turn: UnverifiedTurn): readonly UnverifiedTurn[] {
+  return [...earlier.filter(({ run, verdict }) => run !== turn.run && verdict !== 'passed').slice(0, maxUnverifiedTurns - 1), turn];
+}
+
+/** A repetition keeps the start and the copies of the first time, because a later copy may already have the fault. */
+export function addUnfinishedWork(earlier: readonly UnfinishedWork[] = [], added: UnfinishedWork): readonly UnfinishedWork[] {
+  const first = earlier.find(({ work, result }) => work === added.work && result === added.result) ?? added;
+  const copies = first.copies.length === 0 ? added.copies : first.copies;
+  return [...earlier.filter((other) => other !== first), { ...added, sinceMs: first.sinceMs, copies }];
+}

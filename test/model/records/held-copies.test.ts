@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestCopy } from '../../../src/model/records/guest-copy.ts';
+import { listHeldCopies } from '../../../src/model/records/held-copies.ts';
+import { buildFailedCommand as failure, buildUnverifiedTurn as turn } from './turn-fixtures.ts';
+
+const copies = ['a', 'b', 'c', 'theirs'].map((name): GuestCopy => ({
+  run: name,
+  atMs: 0,
+  name,
+  state: name === 'theirs' ? 'foreign' : 'kept',
+}));
+
+for (const [what, unverified, unfinished, expected] of [
+  ['no failure', undefined, undefined, ''],
+  ['damage', [turn('broken', 'a', 'b', 'c')], [], 'c'],
+  ['damage whose own copy is gone', [turn('broken', 'a', 'gone')], [], 'a'],
+  ["damage behind the administrator's backup", [turn('broken', 'a', 'b', 'theirs')], [], 'b theirs'],
+  ['repeated damage', [turn('broken', 'gone'), turn('broken', 'a'), turn('broken', 'a', 'b')], [], 'a'],
+  ['a doubt and later damage', [turn('doubtful', 'a'), turn('broken', 'a', 'b')], [], 'a b'],
+  ['a harmless failure and later damage', [turn('broken', 'a', 'b')], [failure('a')], 'b'],
+  ['a harmless failure and a later doubt', [turn('doubtful', 'a', 'b')], [failure('a')], 'b'],
+  ['a harmless failure and possible damage', [turn('unknown', 'a', 'b')], [failure('a')], 'a b'],
+  ['a harmless failure and damage that was none', [turn('passed', 'a', 'b')], [failure('a')], 'a'],
+  ['two harmless failures', [], [{ ...failure('b'), sinceMs: 2 }, failure('a')], 'a'],
+  ['a repair', [turn('passed', 'a')], [], 'a'],
+] as const)
+  test(`after ${what}, a guest holds: ${expected || 'nothing'}`, () =>
+    assert.equal(
+      listHeldCopies({ title: '', copies, unverified, unfinished })
+        .map(({ name }) => name)
+        .join(' '),
+      expected,
+    ));
