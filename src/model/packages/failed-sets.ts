@@ -1,7 +1,7 @@
 /**
  * Decides how automatic rejections end. The versions that one rollback rejects are a failed set: it is only known that they break the guest
  * together. Later runs withhold a part of each set and install the rest, security fixes first. What passes leaves the set, and what fails
- * becomes a smaller one. No attempt contains a whole set, so none is repeated. A set ends when one of its versions is no longer on offer.
+ * becomes a smaller one. No attempt contains a whole set, so none is repeated. A member's new version is tried without the others.
  *
  * The guest's `update` command is a member like a package, with its hash as the version.
  */
@@ -21,11 +21,14 @@ export const leftInstalledReason = 'the guest stopped working';
 /** Nothing shows when a command has a new version to install. The margin lets a weekly schedule try it in its next run. */
 const commandRetryAfterMs = 6.5 * 86_400_000;
 
+/** A member that has been replaced may have been the culprit, so the rest of its set gets another attempt this long after the rollback. */
+const remainderRetryAfterMs = 30 * 86_400_000;
+
 type FailedSet = readonly Rejection[];
 
 export interface RetryChoice {
   readonly withheld: readonly Rejection[];
-  /** The rejected security fixes that this choice tries. It is pointless if the package manager can install none of them. */
+  /** The rejected security fixes, or the new versions, that this choice tries. It is pointless if the package manager can install none of them. */
   readonly fixes: readonly Rejection[];
 }
 
@@ -74,7 +77,7 @@ export function listRetryChoices(
   // A smaller set explains the failure of one that contains it.
   const sets = current.filter((set) => !current.some((other) => other.length < set.length && containsSet(set, other)));
   const superseded = rejections.filter((rejection) => isSuperseded(rejection, offered));
-  const outdated = groupFailedSets(rejections).filter((set) => set.some((member) => superseded.includes(member)));
+  const outdated = groupFailedSets(rejections).filter((set) => !isOnOffer(set, offered));
   const choices = [0, 1, 2].map((rank) => {
     const parts = sets.map((set) => ({ set, fixes: listFixTrials(set, [...sets, ...outdated], offered)[rank] }));
     const withheld = parts.flatMap(({ set, fixes }) =>
@@ -83,22 +86,34 @@ export function listRetryChoices(
     );
     return { withheld: [...withheld, ...superseded], fixes: parts.flatMap(({ fixes = [] }) => fixes) };
   });
-  const overdue = chooseOverdueFixes(outdated, offered);
-  return overdue === undefined ? choices : [{ ...overdue, withheld: [...overdue.withheld, ...(choices[0]?.withheld ?? [])] }, ...choices];
+  // A package that has failed again in a new version is the likeliest culprit of its earlier set too.
+  const isExplained = (set: FailedSet): boolean =>
+    sets.some((other) => other.every((one) => set.some((old) => old.package === one.package)));
+  const members = outdated.filter((set) => !isExplained(set)).flat();
+  const unchanged = members.filter((member) => findRejectedUpdate(member, offered) !== undefined);
+  if (unchanged.length === 0) return choices;
+  const fixes = unchanged.filter((member) => findRejectedUpdate(member, offered.filter(mayBeSecurityFix)) !== undefined);
+  const rest = unchanged.filter((member) => !fixes.includes(member));
+  const newer = members
+    .filter((member) => superseded.includes(member) && unchanged.every((other) => other.package !== member.package))
+    .flatMap((member) => offered.flatMap(({ name, to }) => (stripArchitecture(name) === member.package ? { ...member, version: to } : [])));
+  const waiting = rest.filter((member) => !isCommand(member) && Math.abs(nowMs - member.atMs) < remainderRetryAfterMs);
+  const base = choices[0]?.withheld ?? [];
+  const trials = [
+    { withheld: [...base, ...rest, ...newer], fixes },
+    { withheld: [...base, ...unchanged], fixes: newer },
+    // The new version may depend on the others.
+    { withheld: base, fixes: newer },
+  ];
+  return [
+    ...trials.filter((trial) => trial.fixes.length > 0),
+    ...choices.map((choice) => ({ ...choice, withheld: [...choice.withheld, ...waiting] })),
+  ];
 }
 
-/**
- * A package with a new version before every run would keep its set from ever being narrowed down. So once a fix has failed in two such
- * sets, their unchanged fixes go first, and the new versions wait for that run.
- */
-function chooseOverdueFixes(outdated: readonly FailedSet[], offered: readonly PackageChange[]): RetryChoice | undefined {
-  const members = outdated.flat();
-  const unchanged = members.filter((member) => findRejectedUpdate(member, offered.filter(mayBeSecurityFix)) !== undefined);
-  const fixes = unchanged.filter((fix) => outdated.filter((set) => containsSet(set, [fix])).length > 1);
-  const withheld = members
-    .filter((member) => unchanged.every((fix) => fix.package !== member.package))
-    .flatMap((member) => offered.flatMap(({ name, to }) => (stripArchitecture(name) === member.package ? { ...member, version: to } : [])));
-  return fixes.length === 0 ? undefined : { withheld, fixes };
+/** A person who rejects a member of a failed set has named its culprit, which ends the set. */
+export function omitSetsWithCulprit(rejections: readonly Rejection[], isCulprit: (member: Rejection) => boolean): readonly Rejection[] {
+  return groupFailedSets(rejections).flatMap((set) => (set.some(isCulprit) ? [] : set));
 }
 
 /** Returns the security fixes of a set that has other members too, or else the set in two parts. */
@@ -128,7 +143,7 @@ export function listEndedRejections(
   withheld: readonly PackageChange[],
 ): readonly Rejection[] {
   return groupFailedSets(rejections).flatMap((set) =>
-    isOnOffer(set, [...passed, ...withheld])
+    set.some((member) => findRejectedUpdate(member, withheld) !== undefined)
       ? set.filter((member) => findRejectedUpdate(member, passed) !== undefined)
       : set.filter((member) => !isSuperseded(member, withheld)),
   );
@@ -144,9 +159,10 @@ export function listReplacedRejections(earlier: readonly Rejection[], failed: Fa
   );
 }
 
-/** The reason names the run, so it is the same for all members of a set. */
+/** The members of a set have the same time. Releases up to 0.6.0 gave each its own, and only the same reason. */
 function groupFailedSets(rejections: readonly Rejection[]): readonly FailedSet[] {
-  return [...new Set(rejections.map(({ reason }) => reason))].map((reason) => rejections.filter((member) => member.reason === reason));
+  const getId = ({ by, atMs, reason }: Rejection): number | string => (by === automaticRejectionAuthor ? atMs : reason);
+  return [...new Set(rejections.map(getId))].map((id) => rejections.filter((member) => getId(member) === id));
 }
 
 function containsSet(set: FailedSet, part: FailedSet): boolean {

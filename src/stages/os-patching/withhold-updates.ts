@@ -2,7 +2,7 @@
  * Keeps from a guest or another machine what is rejected for it, what has broken others, and what only a broken repository offers.
  *
  * These pins are decided while planning, and each kind has its own end:
- * - A part of a set that was rolled back waits until it passes a retry or a version changes (`model/packages/failed-sets.ts`).
+ * - A part of a set that was rolled back waits until it passes a retry or has a new version (`model/packages/failed-sets.ts`).
  * - A version that has broken several machines waits until their damage or their rejections end (`gates/failure-limit.ts`).
  * - What only a broken repository offers waits until a refresh succeeds.
  */
@@ -28,6 +28,7 @@ import {
   findRejectedUpdate,
   listRetryChoices,
   omitInstalledRejections,
+  omitSetsWithCulprit,
   updateCommandName,
   wasLeftInstalled,
 } from '../../model/packages/failed-sets.ts';
@@ -100,10 +101,12 @@ export async function withholdUpdates(
   if (!unusable.known) return unusable;
   const scope = getRejectionScope({ name: machine.title, ...omitUndefined({ through: machine.guest }) });
   const manual = history.rejections.filter(({ automatic }) => automatic !== true);
-  const automatic = omitInstalledRejections(listAutomaticRejections(scope, history.rejections), offered.changes);
+  const automatic = omitSetsWithCulprit(
+    omitInstalledRejections(listAutomaticRejections(scope, history.rejections), offered.changes),
+    (member) => findRejection(manual, scope, member.package, member.version) !== undefined,
+  );
   const command = update === undefined ? undefined : describeCommandAsUpdate(planUpdateCommand(update));
   const changelogs = automatic.length === 0 ? [] : await readCachedCves(ports.store, machine.title, offered.changes);
-  // A person who rejects a member of a failed set has named its culprit, which ends the set.
   const updates = markChangesNamingCves(offered, changelogs)
     .changes.concat(command ?? [])
     .filter(({ name, to }) => findRejection(manual, scope, name, to) === undefined);

@@ -31,7 +31,7 @@ function playNights(kinds: readonly { readonly isFix: boolean; readonly isBad: b
     assert.ok(!failures.some((failure) => failure.every((update) => tried.includes(update))), 'a failed set is repeated');
     if (tried.some(({ isBad }) => isBad)) {
       failures.push(tried);
-      const set = tried.map(({ name, to }) => ({ package: name, version: to, reason: `night ${night}`, by: 'proxroll', atMs: 0 }));
+      const set = tried.map(({ name, to }) => ({ package: name, version: to, reason: '', by: 'proxroll', atMs: night }));
       const replaced = listReplacedRejections(rejections, set);
       rejections = [...rejections.filter((one) => !replaced.includes(one)), ...set];
     } else {

@@ -156,3 +156,18 @@ test('keeps the failure open while its security fix is withheld, although other 
   assert.deepEqual(await site.passNights(1), ['110 libexpat1']);
   assert.doesNotMatch(await site.print('status'), /update failed/);
 });
+
+test("installs a companion's new versions alone, and tries the rest of its set once more after 30 days", async () => {
+  const companion = { ...app, name: 'tailscale' };
+  const site = await FailingSite.create([{ pending: [app, companion] }], 'snapshot: true', ['app=4']);
+  await site.passNights(1);
+  const release = (to: string): Promise<readonly string[]> => {
+    publishPackages(site.getSystem(110), [{ ...companion, to }]);
+    return site.passNights(2);
+  };
+  for (const version of ['5', '6']) assert.deepEqual(await release(version), ['110 tailscale', '']);
+  for (let night = 0; night < 26; night++) site.nightly.skipNight();
+  assert.deepEqual(await release('7'), ['110 tailscale', '110 app, 110 roll-back']);
+  for (let night = 0; night < 31; night++) site.nightly.skipNight();
+  assert.deepEqual(await release('8'), ['110 tailscale', '']);
+});
