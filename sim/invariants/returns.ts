@@ -62,24 +62,17 @@ export function checkNoGuestSentToBrokenNode(history: RunHistory): string | unde
     if (!moves.has(command) && command.action !== 'upgrade' && command.action !== 'reboot') continue;
     for (const { name: node } of history.world.nodes) {
       const failures = listStandingFailures(node, command, refusals, history);
-      if (failures.length >= 2 && isForbidden(command, node, failures, history))
+      if (failures.length >= 2 && isForbidden(command, node, history))
         return `${describeCommand(command)} although ${failures.map(({ title }) => title).join(' and ')} had failed to return to ${node}`;
     }
   }
   return undefined;
 }
 
-/** A guest that has failed may be tried again. No other guest is sent to the node, and no other node is patched. */
-function isForbidden(command: TimedWorldCommand, node: string, failures: readonly Failure[], { world, facts }: RunHistory): boolean {
+/** No guest is sent to the node, not even one that has failed, and no other node is patched. */
+function isForbidden(command: TimedWorldCommand, node: string, { world }: RunHistory): boolean {
   if (!('vmid' in command)) return command.machine !== node && world.findNode(command.machine) !== undefined;
-  if (command.action !== 'migrate' || command.to !== node || failures.some(({ vmid }) => vmid === command.vmid)) return false;
-  const previous = world.log.commands
-    .slice(0, world.log.commands.indexOf(command))
-    .filter((other) => other.action === 'migrate' && other.vmid === command.vmid && other.to === node)
-    .at(-1);
-  return !facts
-    .slice(previous?.at ?? command.at, command.at)
-    .some(({ event }) => event.type === 'migration.failed' && event.vmid === command.vmid);
+  return command.action === 'migrate' && command.to === node;
 }
 
 /** Lists the guests that have failed in the node's return, and that have neither got there since nor been given up by the operator. */
@@ -114,9 +107,7 @@ function listStandingFailures(
         entry.at >= index && entry.event.type === 'change.reverted' && 'vmid' in entry.event.change && entry.event.change.vmid === vmid,
     );
     if (guest === undefined || hasArrived || isGivenUp) return [];
-    // A command for the same guest is a further attempt, however recent the failure is.
-    const isRetried = 'vmid' in command && command.vmid === vmid;
-    return [{ vmid, title, knownAtMs: failedMs + (isRetried ? 0 : noticeMs[guest.ha === undefined ? 'own' : 'ha']) }];
+    return [{ vmid, title, knownAtMs: failedMs + noticeMs[guest.ha === undefined ? 'own' : 'ha'] }];
   });
   return failures.filter(({ vmid, knownAtMs }, index) => knownAtMs <= atMs && failures.findIndex((other) => other.vmid === vmid) === index);
 }

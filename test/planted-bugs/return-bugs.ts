@@ -77,6 +77,13 @@ do: [{ when: +2s after pve/pve3/maintenance-off started, person: pauses }]`,
   },
   {
     invariant: 60,
+    bug: 'two VMs that have failed to migrate back are sent again',
+    scenario: `${oneNodeDue}guests: { 104: { on: pve3, memory: 2GiB } }\n${breakGuests(103, 104)}`,
+    handlers: forgetsFailures,
+    hours: 1,
+  },
+  {
+    invariant: 60,
     bug: 'every container is tried on a node on which none starts',
     scenario: `${oneNodeDue}${containers}${breakGuests(...containerVmids)}`,
     handlers: forgetsFailures,

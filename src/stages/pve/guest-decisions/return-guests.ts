@@ -145,7 +145,7 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
   // Before the run pauses, it starts the guests that are down.
   const candidates = allowed.filter((one) => one.need !== 'time-to-stop' && (pause === undefined || canStartBeforePause(one, situation)));
   if (pause !== undefined && candidates.length + operations.length === 0) return end({ kind: 'error', error: pause });
-  // A node's hold is final only when nothing else is left, because it ends if a guest that has failed gets home at its next attempt.
+  // A node's hold is final only when nothing else is left, because it ends if a guest that has failed starts at its next attempt.
   if (allowed.length + operations.length === 0 && progress.unsettled === undefined) {
     if (hold !== undefined) return { actions: away.map(({ guest }) => skipGuest(guest.vmid, hold.why)) };
     if (windowHold !== undefined) return end({ kind: 'error', error: windowHold.pause });

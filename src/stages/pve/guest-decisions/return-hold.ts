@@ -10,23 +10,18 @@ import { markBlocked, rememberGuest, requestPause, skipGuest, startOperation, ty
 import { findNextOfflineMovePhase } from './offline-move.ts';
 import { describeBlockingFailures, listBlockingFailures } from './return-failures.ts';
 import type { AwayGuest } from './return-review.ts';
-import { getAttempts, isBlockedFor, isUp, type Situation } from './situation.ts';
+import { isBlockedFor, isUp, type Situation } from './situation.ts';
 
 export interface NodeHold {
   readonly node: string;
   readonly why: string;
-  /** The guests that have failed, and may use their remaining attempts to show that the cause has passed. */
-  readonly retried: readonly number[];
 }
 
-export function findNodeHold({ id, node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
+export function findNodeHold({ node }: MoveGuestsBackStep, situation: Situation): NodeHold | undefined {
   const unfit = describeUnfitNode(node, situation);
-  if (unfit !== undefined) return { node, why: unfit, retried: [] };
+  if (unfit !== undefined) return { node, why: unfit };
   const failures = listBlockingFailures(node, situation);
-  if (failures.length === 0) return undefined;
-  // A revert step does not repeat what has failed before it began.
-  const mayRetry = (vmid: number): boolean => id === buildNodeStepId(node, 'return') || getAttempts(situation, vmid).failures.length > 0;
-  return { node, why: describeBlockingFailures(node, failures), retried: failures.map(({ vmid }) => vmid).filter(mayRetry) };
+  return failures.length === 0 ? undefined : { node, why: describeBlockingFailures(node, failures) };
 }
 
 type KnownFacts = Pick<Situation, 'run' | 'cachedCluster' | 'config'>;
@@ -66,8 +61,8 @@ function describeFailedRejoin(node: string, { phase, paused, manualNode }: RunSt
   return hasFailed && node !== manualNode ? `${node} has failed the checks after its reboot, so no running guest is sent there` : undefined;
 }
 
-export function isHeldBack(one: AwayGuest, { node, retried }: NodeHold, situation: Situation): boolean {
-  return one.change.home === node && !retried.includes(one.guest.vmid) && needsMoveWhileRunning(one, situation);
+export function isHeldBack(one: AwayGuest, { node }: NodeHold, situation: Situation): boolean {
+  return one.change.home === node && needsMoveWhileRunning(one, situation);
 }
 
 /** Returns whether the guest is in service on another node, so that its return can wait. */

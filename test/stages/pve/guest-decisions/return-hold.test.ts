@@ -7,7 +7,6 @@ import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import {
   deferMove,
   describeUnfitNode,
-  findNodeHold,
   findWindowHold,
   isHeldBack,
   startWhereItIs,
@@ -119,10 +118,11 @@ testReturns([
     notBack(101),
   ],
   [
-    'tries a guest that has failed again, while the others wait',
+    'does not migrate a guest that has failed again',
     { ...broken, attempts: { 103: givenUp } },
-    ...moveHome(102),
-    notBack(101, 102),
+    heldBack(101),
+    heldBack(102),
+    'pause: vm 102, vm 103 cannot migrate to pve1',
   ],
   [
     'tries nothing again in a cancellation',
@@ -264,13 +264,7 @@ test('the failed checks of one node do not keep guests off another', () => {
   assert.equal(describeUnfitNode('pve2', situate({ journal: pausedAtRejoin('rejoin.deadline') })), undefined);
 });
 
-test('a revert step tries only those guests again that have failed in it, and none on an unfit node', () => {
-  const attempts = { 103: { failures: [{ how: 'live-migration', to: 'pve1', why: 'it failed' }] } } as const;
-  assert.deepEqual(findNodeHold(revertStep, situate({ ...broken, attempts }))?.retried, [103]);
-  assert.deepEqual(findNodeHold(revertStep, situate({ journal: pausedAtRejoin('rejoin.deadline') }))?.retried, []);
-});
-
-const hold = { node: 'pve1', why: 'it is broken', retried: [] };
+const hold = { node: 'pve1', why: 'it is broken' };
 const away = (need: AwayGuest['need'], guest = on('pve2'), home = 'pve1') =>
   ({ guest, need, change: buildChange('guest-moved', guest.vmid, { home }) }) as AwayGuest;
 const isDown = on('pve2', 101, down);
