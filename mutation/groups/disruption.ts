@@ -35,6 +35,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot-guard.ts',
     'src/stages/pve/steps/canary.ts',
     'src/stages/pve/rollout/backup-jobs.ts',
+    'src/stages/pve/steps/lrm-deadlock.ts',
   ],
   extraTests: {
     'stages/pve/rollout/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],

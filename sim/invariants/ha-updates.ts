@@ -1,4 +1,4 @@
-/** Checks that an update which only restarts a node's HA services leaves the guests outside HA alone. */
+/** Checks that an update which only restarts a node's HA services leaves the guests outside HA alone, and does not hang those services. */
 import { isRejected } from './bad-updates.ts';
 import { getConfigAt, splitIntoRuns, type RunHistory, type TimedJournalEvent } from './history.ts';
 
@@ -57,4 +57,20 @@ function wasDrainReasonRejected(
     .flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []))
     .filter(({ machine = node }) => machine === node);
   return dropped.some(({ name }) => drainingPackages.test(name)) && dropped.some(({ name, to }) => isRejected(name, to, rejections));
+}
+
+const maxDeadlockMs = 5 * 60_000;
+
+/** The node's HA guests have no failover while the deadlock lasts. */
+export function checkLrmDeadlockEnded({ facts, processes, endMs }: RunHistory): string | undefined {
+  const lasting = facts.find(({ event, index, atMs }) => {
+    if (event.type !== 'ha.deadlock' || event.isOver) return false;
+    const untilMs = atMs + maxDeadlockMs;
+    const following = facts.slice(index + 1).flatMap((fact) => (fact.atMs <= untilMs ? [fact.event] : []));
+    return (
+      processes.some((process) => process.atMs <= atMs && (process.endedAtMs ?? endMs) >= untilMs) &&
+      !following.some((later) => later.type === 'fault' || (later.type === 'ha.deadlock' && later.node === event.node))
+    );
+  });
+  return lasting && `the LRM of ${lasting.subject} was still waiting for a move after five minutes`;
 }

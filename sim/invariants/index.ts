@@ -52,7 +52,7 @@ import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
 import { checkReportMatchesRun } from './report/truthful-report.ts';
 import { checkBackupJobsGoFirst } from './backup-jobs.ts';
-import { checkOnlyHaGuestsMoved } from './ha-updates.ts';
+import { checkLrmDeadlockEnded, checkOnlyHaGuestsMoved } from './ha-updates.ts';
 import { checkNoMoveToOlderVersion } from './versions.ts';
 import { checkCommandOnlyRespected } from './update-commands.ts';
 import { checkSchedulesKept } from './schedules.ts';
@@ -127,6 +127,7 @@ export const invariants: readonly Invariant[] = [
   { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },
   { number: 65, name: 'a canary blames no update that it has not tried', findViolation: checkOnlyTriedUpdatesBlamed },
   { number: 60, name: 'two guests that cannot return keep the others off their node', findViolation: checkNoGuestSentToBrokenNode },
+  { number: 71, name: 'no upgrade leaves an LRM deadlocked for five minutes', findViolation: checkLrmDeadlockEnded },
   { number: 70, name: 'an update of the HA services moves no guest outside HA', findViolation: checkOnlyHaGuestsMoved },
   {
     number: 75,

@@ -154,6 +154,8 @@ export async function installPackages(
       return abortInstall(apt);
     }
     applyPackageInstall(world, node, pending);
+    while (world.ha.nodes.get(node.name)?.lrmMode === 'restart')
+      if (!(await process.wait(world.latencies.haTickMs))) return abortInstall(apt);
     if (process.killed) return abortInstall(apt);
     if (apt.failing.has(pending.name)) printDpkgFailure(process, pending.name);
     else {

@@ -93,6 +93,11 @@ const phrases: readonly PhraseParser[] = [
     /^noout is set on (?<node>\S+)$/,
     (host) => (event) => event.type === 'ceph.noout' && event.host === host && event.on,
   ],
+  [
+    'the LRM of pve2 recovers',
+    /^the LRM of (?<node>\S+) recovers$/,
+    (node) => (event) => event.type === 'ha.deadlock' && event.node === node && event.isOver,
+  ],
 ];
 
 /** Steps that apply to all nodes use `cluster` as their node name. */

@@ -121,6 +121,7 @@ export type WorldEvent =
   | { readonly type: 'ha.maintenance'; readonly node: string; readonly on: boolean }
   /** The node's LRM has restarted while it had running services, which the HA manager has frozen. */
   | { readonly type: 'ha.frozen'; readonly node: string; readonly vmids: readonly number[] }
+  | { readonly type: 'ha.deadlock'; readonly node: string; readonly isOver: boolean }
   | { readonly type: 'ha.master'; readonly node: string }
   /** The HA manager has decided to move a guest. `request` is missing if nobody asked for that. */
   | { readonly type: 'ha.move'; readonly vmid: number; readonly title: string; readonly request?: HaMoveRequest | undefined }
@@ -368,6 +369,12 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.node, text: event.on ? 'in HA maintenance' : 'out of HA maintenance', isPrinted: true };
     case 'ha.move':
       return { subject: event.title, text: 'is to be moved by the HA manager', isPrinted: false };
+    case 'ha.deadlock':
+      return {
+        subject: event.node,
+        text: event.isOver ? 'its LRM has restarted' : 'its restarting LRM waits for a move that cannot begin',
+        isPrinted: true,
+      };
     case 'ha.frozen':
       return { subject: event.node, text: 'restarts its LRM, with its HA services frozen', isPrinted: false };
     case 'ha.master':

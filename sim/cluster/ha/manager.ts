@@ -148,8 +148,19 @@ export class SimHaManager {
    * process closes its watchdog, and the new one opens it only if the node has a service.
    */
   #freezeForRestart(haNode: SimHaNode): void {
+    // The manager accepts a queued move before it learns of the restart.
+    for (const command of [...this.#commands]) {
+      if (command.kind !== 'move' || this.services.find(command.sid)?.node !== haNode.name || !this.masterWorks) continue;
+      this.#commands.splice(this.#commands.indexOf(command), 1);
+      this.services.requestMove(command.sid, command.node, command.atMs);
+    }
     const started = this.services.runningOn(haNode.name).filter(({ state, work }) => state === 'started' && work === 'none');
     haNode.busyAtMs = Number.NEGATIVE_INFINITY;
+    // The old process begins no work, but waits for a service that is to move, which the manager does not freeze.
+    if (haNode.lrmMode === 'active' && this.services.hasOrderedMove(haNode.name)) {
+      haNode.lrmMode = 'restart';
+      this.#world.log.record({ type: 'ha.deadlock', node: haNode.name, isOver: false });
+    }
     if (started.length === 0) return;
     for (const service of started) this.services.setState(service, 'freeze');
     this.#world.log.record({ type: 'ha.frozen', node: haNode.name, vmids: started.map(({ guest }) => guest.vmid) });
@@ -259,6 +270,11 @@ export class SimHaManager {
       return;
     }
     haNode.noQuorumSinceMs = undefined;
+    if (haNode.lrmMode === 'restart') {
+      if (this.services.hasOrderedMove(node.name)) return;
+      haNode.lrmMode = 'active';
+      this.#world.log.record({ type: 'ha.deadlock', node: node.name, isOver: true });
+    }
     const mode = haNode.requested ? 'maintenance' : 'active';
     if (node.power === 'stopping' || haNode.lrmMode === mode || haNode.lrmStoppedAtMs !== undefined) return;
     if (haNode.isLrmStarting) {

@@ -71,6 +71,11 @@ export class SimHaServices {
     );
   }
 
+  /** Returns whether the node's LRM has yet to begin a move that the manager has ordered. */
+  hasOrderedMove(node: string): boolean {
+    return this.all.some((service) => service.node === node && service.requested !== 'ignored' && service.work === 'asked');
+  }
+
   get busy(): boolean {
     return this.all.some((service) => this.#hasPendingWork(service));
   }
@@ -149,7 +154,7 @@ export class SimHaServices {
         this.#moving(service);
         return;
       case 'freeze':
-        if (node?.joined === true && node.power === 'up') this.setState(service, 'started');
+        if (node?.joined === true && node.power === 'up' && !this.#isLrmRestarting(service)) this.setState(service, 'started');
         return;
       case 'recovery':
         this.#recover(service);
@@ -291,7 +296,7 @@ export class SimHaServices {
     const to = this.#world.findNode(service.target ?? '');
     if (from === undefined || to === undefined || !from.alive) return;
     if (service.work === 'asked') {
-      if (this.#lacksLrm(service)) return;
+      if (this.#lacksLrm(service) || this.#isLrmRestarting(service)) return;
       if (service.guest.lock === 'migrate') this.setState(service, 'started');
       if (service.guest.lock !== undefined) return;
       this.#work(service, this.#relocate(service.guest, from, to));
@@ -338,6 +343,10 @@ export class SimHaServices {
       if (service.work === 'running') service.work = 'over';
       this.#world.ha.scheduleRound();
     });
+  }
+
+  #isLrmRestarting({ node }: SimHaService): boolean {
+    return this.#nodes.get(node)?.lrmMode === 'restart';
   }
 
   #lacksLrm({ node }: SimHaService): boolean {

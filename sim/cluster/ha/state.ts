@@ -12,7 +12,7 @@ export interface SimHaNode {
   requestedAtMs: number;
   /** The request that gave `requested` its value. */
   request?: HaMoveRequest;
-  lrmMode: 'active' | 'maintenance' | 'reboot';
+  lrmMode: 'active' | 'maintenance' | 'reboot' | 'restart';
   lrmModeAtMs: number;
   /** True if the node shut down cleanly, so that it is not fenced. */
   shutDownCleanly: boolean;

@@ -169,7 +169,7 @@ function formatLrmStatusJson(world: HaStatusWorld, node: SimHaNode): string {
 }
 
 function getLrmState(world: HaStatusWorld, node: SimHaNode): string {
-  if (node.lrmMode === 'active' && world.ha.armed(node.name)) return 'active';
+  if (['active', 'restart'].includes(node.lrmMode) && world.ha.armed(node.name)) return 'active';
   const busy = listManagedServices(world).some(
     (service) => (service.node === node.name || service.maintenanceNode === node.name) && service.state !== 'stopped',
   );

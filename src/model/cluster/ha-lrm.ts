@@ -1,5 +1,5 @@
 /**
- * Decides when a node's HA local resource manager (LRM) must not start.
+ * Decides when a node's HA local resource manager (LRM) must not start, and what holds up its restart.
  *
  * An LRM that starts, at boot or after a package upgrade, reports the mode `active` once before it reads the request for maintenance (`work`
  * in PVE::HA::LRM, on releases 8 and 9). If the HA manager reads that report, it counts the node as online for a round and sends guests
@@ -8,6 +8,7 @@
 import { isNodeFavouredByRule, listRulesOfService } from '../guests/ha-rules.ts';
 import { getNodeOrThrow, type ClusterState, type HaFacts, type HaServiceFacts } from './cluster-state.ts';
 import { lacksUidSupport, supportsUids, withPendingPackages } from './node-versions.ts';
+import type { TaskFacts } from './task.ts';
 
 export const lrmUnit = 'pve-ha-lrm';
 export const lrmDropInFolder = `/etc/systemd/system/${lrmUnit}.service.d`;
@@ -42,4 +43,15 @@ export function listServicesDrawnTo(node: string, ha: HaFacts): readonly HaServi
 export function isLrmNeededForDrain(node: string, ha: HaFacts): boolean {
   if (ha.kind === 'unused' || ha.nodes[node]?.maintenanceRequested !== true) return true;
   return ha.services.some((service) => service.node === node && service.requested === 'started' && service.state !== 'error');
+}
+
+/** Lists the services whose move keeps the node's LRM from completing its restart. */
+export function listMovesAwaitedByLrm(node: string, ha: HaFacts): readonly HaServiceFacts[] {
+  if (ha.kind === 'unused' || ha.nodes[node]?.lrmMode !== 'restart') return [];
+  return ha.services.filter((one) => one.node === node && one.requested !== 'ignored' && ['migrate', 'relocate'].includes(one.state));
+}
+
+/** Any task counts, because the move of a container begins with its shutdown. `hamigrate` only passes the order on. */
+export function hasTaskForService(sid: string, tasks: readonly Pick<TaskFacts, 'id' | 'type'>[]): boolean {
+  return tasks.some(({ id, type }) => type !== 'hamigrate' && sid.endsWith(`:${id}`));
 }

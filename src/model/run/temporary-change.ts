@@ -111,7 +111,15 @@ export type TemporaryChange =
       readonly keepsRunning?: true;
     })
   /** HA ignores the guest `node` during its rollback or restart. `back` is the step that hands it back. */
-  | (NodeChangeBase<'ha-ignored'> & { readonly sid: string; readonly back: MachineStep; readonly precondition?: string })
+  | (NodeChangeBase<'ha-ignored'> & {
+      readonly sid: string;
+      readonly back: MachineStep;
+      readonly precondition?: string;
+      /** This is set if the guest is ignored so that the LRM of this node can restart. */
+      readonly onBehalfOf?: string;
+      /** The HA state to restore, by default `started`. */
+      readonly requested?: string;
+    })
   /** The HA manager moved the guest and will not move it back, because failback is disabled or the run requested the move. */
   | GuestChangeBase<'ha-moved'>
   /**
@@ -280,7 +288,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-ignored': {
     name: ({ node }) => `${node} ignored by HA`,
     text: ({ node }) => `${node} was taken out of HA`,
-    byHand: ({ sid }) => `ha-manager set ${sid} --state started`,
+    byHand: ({ sid, requested = 'started' }) => `ha-manager set ${sid} --state ${requested}`,
   },
   closed: {
     name: ({ node, offlineServices }) => `${offlineServices.join(', ')} of ${node}`,

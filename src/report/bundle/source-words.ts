@@ -139,195 +139,195 @@ guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left gu
 guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost guest.stays guest.unresponsive guestlisterror guests
 guests-after guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance
 ha-away ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning
-ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hand handing
-handler handling handover handshake hang hangs haos happen happened happening happens hardware harmless harmless_ceph_checks has
-hasbooted hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing
-heals health health_err health_ok health_warn healthchecks healthy held held-packages held-up help here hex hibernated hidden high
-history hit hold hold_paths holder holds home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks
-hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname
-hostpci hosts hosts-guests hostshell hour hours household.yaml how hrs http httprequesterror https hugepages hung hup i i915 id
-id_ed25519 id_like id_net_name identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores
-ignoresigpipe image images images.filter implicit import imported impossible in in-flight in-use inactive inactiveexittimestamp
-include includes incompatible incomplete inconsistent index index+1 indextargets indirect info information information_source
-informational ingrub ingrub.known ingrub.value init initramfs initrd input input-data inrelease insecure inside inspect inspected
-inst install installation installed installed.find installed.includes installed.known installed.value installed_version
-installedpackagesquery installing installs installtime instead int intel intel-microcode intel-tdx intended interface interfaces
-interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json
-investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_nested is_running iscertain
-iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue issued issuer issues it item items iterations its
-itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled
-journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeps keepsrunning kept
-kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial
-kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value
-kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys
-keyusage kib kill killed killer killmode kind kmgt know known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack
-lacks lang languages large large_omap_objects larger largest last last-check last-copy last-start.json lasting lasts late later
-later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving
-left left-to-ha leftover leftovers legacy length less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted
-lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib
-limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines
-lines.indexof lines.slice linger link linked links linstor linux linux-image linux-image-amd64 list list-backups list-boots
-list-jobs list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening
-listlinesbelow lists listsnapshot little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load
-loaded loader loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders
-loadstate loan loan.returned loan.taken loans local local-lvm local_network localhost localnet locate lock lock-before-boot
-lock.lost lockdown locked locks lockwait log log-read logfiles logged logger logging login loginctl logins loglevelmax logs lone
-long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command lost_agent_lock
-lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup
-lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines
-machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance
-maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
-manage managed management manager manager_status managers manages manual manually manualnode many many_objects_per_pg map
-mapped-resource-info mapped-resources mapping mappings maps mark mark-auto mark-decided marked marks masked master match matchall
-matched matches matching matters max max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes
-maxtlscertduration may may-restart mayhaveendedearlier mb md5 mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many
-mds_trim mean means meant meantime meanwhile media meet memavailable member members membership memory memory_reserve_percent
-memorybytes memtotal menu merge mess message message_id messages meta metadata method metrics metrics.json mgr mgr_down
-mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated
-migrates migrating migration migrations milliseconds min min_mon_release min_size mindepth mins minute minutes mirror mirrors
-misplaced missed missing missing.has missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module
-modules moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors
-month more most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp
-ms much multipart multipath multipathd must muted mv my n name name-server named namei namely nameopt names namescves
-narrowed-hook nas ne nearly necessary need needed needed_kib needrestart needrestart-ver needs needs-operator needsrestart
-negative neighbour neither net net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates
-neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newest newkey newly next next-boot next-run
-next-schedule next_entry nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run no-all-versions no-answer
-no-block no-checks no-group-separator no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum
-no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump
-no_signame no_version noauto noautoscale nobackfill nobody nocanonicalize node node-affinity node-health node-id node-maintenance
-node.done node.drained node.js node.kernel-error nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot
-nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines
-noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim nosuffix not not-after not-allowed-nodes
-not-approved not-back not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now
-not-quorate not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice
-notieragent notification notifications notify notime notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container
-npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered
-numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 object object_misplaced object_unfound observation observed obstacle obstacles
-occur occurrence octopus od odd of off off-node offer offered offers offline offline-migration offset often ok ok-to-stop old
-old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand
-on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only only-upgrade onto oom open
-opened openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating operation operations
-operator opt option optional options options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer
-origin original originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval
-osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages others otherwise ours out
-out-data out-of-support out-truncated outage outcome outdated outform outlet outlets output output-fields output-format outside
-outstanding over overfill overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner
-owners ownnode p p-256 pacific package package-versions packages packages.added pacman page paid panic parameter parent parse
-parsed parselineafter part partial partially partition partitions partitions.length partly pass pass-stdin passed passed-through
-passes passin passing passphrase passthrough passwd password patch patchable patched patches patching path path.replaceall paths
-pause pause-and-cancel pause-between paused pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart
-peer peer-client peer-disk pem pending period periodic perl permanently permission permissions persists personalities
-pg_availability pg_degraded pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pglog_hardlimit pgp phase phased php phrase
-physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known
-pins.value.pinned pins.value.pinnedfornextboot pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed
-plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman
-podman-restart.service point policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio
-pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs
-poolmetadatasize pools port portal portals ports positive possible possibly possibly-worse post post-invoke post-invoke-success
-postinst postponed power power-cycle ppid pre-invoke precheck precondition predict prefer preferences prefers prefetch-drain
-prefix preparation prepare prepared preparing present present.length present.some presents pretty_name prevent prevents previous
-previously print print-uris print_new_entries print_pins printed printf prints priorities priority private privileges probably
-probe probes problem problems problems.html procedure proceed process processes processess processing processstoppederror produced
-program program.js programs programss progress prometheus promises prompt property prose protect protect-off protect.failed
-protected proto prove provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox
-proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool
-proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve
-proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog proxroll-config proxroll-config.5
-proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket proxroll-page.service proxroll-page.socket
-proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs
-proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy
-proxy-auto-detect proxy_hosts proxyautodetect prune-backups pruning ps pub public publickey published pubout purge purged_snapdirs
-purging push put put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm
-pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0
-pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm
-pvesr pvestatd pvetest pveversion pwd pypy python q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga
-qi qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qu queried query-status querying
-querystring question queued quick quick-boots quiet quincy quorate quorum quorum_votes quot quotes r radosgw rahz raid
-raid-complete raise ran rand raspbian raw rbd rc-service rc-status rc.starting re-enable re-enabled reach reachable reached
-reaches reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink
-readonlycommand reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only
-reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
-rebooting rebootonly reboots rebuild rebuilt receive receive_guests received receiver receives recent recent_crash
-recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover recovered recovering
-recovery recovery_deletes recreate recur red reduce redundancy reef references refresh refresh-cluster refresh-machines
-refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered regression regular rehearse
-reinstall reinstalled reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin
-rejoin.deadline rejoin.kernel-error rejoined release release-boot release-ceph release-interfaces release-packages release-sources
-release-space release-sysctl release-unfinished release-upgrade.service release-version release.gpg released releases reliably
-reload reloaded reloading relocate rely remain remain-after-exit remaining remains remember remember-guest remote removals remove
-remove-job remove_job removed removes removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews
-reordered repair repair_dpkg repairable repaired repairing repeat repeat-maintenance-request repeated repeats replace replaced
-replaced-programs replaces replacing replica replica-migration replicas replicate replication replication.cfg repo_uri repoid
-repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt
-request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested
-requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles resend
-reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves
-resource resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
-restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart_for_fixes restartcount restarted
-restarting restartingunits restarts restartsec restore restored restores restoring restrict restricted result result.stderr
-result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused retry_minutes retrying return
-return.deadline return.failed return_guests returned returning returns reuid reused reverse review revision revoked rf rfc2253 rhs
-rhse right ring ring0_addr ripemd-160 risk rl rm rmdir rng0 rocky role roles roll roll-back rollback rollback.failed rolled
-rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route
-routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json
-run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known
-running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rz s safe safely safety
-said sake samba same same-run sandboxed sat saturday save save-log save_env saved saved_entry savedentry saving saw say says sbin
-scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs
-scraped scrapes script scripts scrub sdn search searched second seconds secret secrets section secure security security-fix
-security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent
-separate separately series serve served server serverauth servers serves service service-files service-type service.d
-service.killed services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings
-settled setup several severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens
-shortly should show show-error show-keys show-user showformat showhold shown shows shrink shut shut-down shut-guests shutdown
-shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing
-signs sigterm silence silenced silences silent similar simulate simulated since single site site-wide sites six size sizes skip
-skipped skippedmachines slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl
-smbd.service smbstatus smtp smtps snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked
-socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort
-sortbitwise source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares
-sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache
-srv srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user
-sshconnecterror sshd sshfs ssl-reqd sta stable stage stages stale stall stalled standalone standby standby-replay start start+1
-start-and-remove start-guests start-here start-job start-operation start-osds start-update started starting starts starttls
-startup stat state state.startedat state.status states static static_configs stats status status-abbrev status-fd status-status
-stay stayed stays stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started
-steps steps.planned still still-up stop stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback
-stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers storage.cfg storage_servers storages
-store stored stores stranded strange strict string structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
-subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
-suitable suite suites suits summary sun sunday superseded supervise supervisorctl supervisord support support_end supported
-supports sure survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync
-sync-direction synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system systemctl systemd
-systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-inhibit systemd-networkd systemd-run systemd-sysusers
-systemd.set_credential systemd_invocation_id systemd_user_unit systems t table tables tag tags tail take taken takes takesback
-taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell template temporarily temporary ten term
-test test-builtin tested testing tests text text.matchall text.split textquery than that thaw thawed the their theirs them
-themselves then there these they thin thinpool third third-party this those three through throw throws thu thursday tib tidy tied
-time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers timerscalendar
-timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to today together token told told-ahead tolerate
-tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking
-tracks traffic transfers transient transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger
-triggeredby triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tue
-tuesday tunnel turn turns twelve twice two two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu
-ucf-dist ucsta udev udevadm udp udpports uefi ui uid ulimit umask un unable uname unattended unattended-upgrade
-unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised unavailable unavailable-resources
-unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear unconfirmed undecided undef undeletable
-under under-way understood undo undoes undoing undone undrain undrain.not-ready unexpected unexpectedly unfinished
-unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate
-units unix unknown unknown-package unknownvalue unless unlisted unload unlock unlock-and-remove unmask unmasked unmounted unnamed
-unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unprivileged unprotected unproven
-unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset
-unset-group unsetting unstable unsuitable unsupported untested until until-acting until-resumed untold untried unusable unused
-unverified up up-again up-to-date update update-app update-command update-grub update-initramfs update-state update-trials
-update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete
-upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb
-usb.cfg use use-pty used user users userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16 utf-16le utf-8
-utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor verbose verification
-verified verify verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs visibility visible
-vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote
-votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait
+ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand
+handing handler handling handover handshake hang hangs haos happen happened happening happens hardware harmless
+harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers heading heading.replace
+headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held held-packages held-up help
+here hex hibernated hidden high history hit hold hold_paths holder holds home home-assistant-os homedir hook hook-result
+hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
+hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hrs http
+httprequesterror https hugepages hung hup i i915 id id_ed25519 id_like id_net_name identified identify identity idle if
+if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit import imported
+impossible in in-flight in-use inactive inactiveexittimestamp include includes incompatible incomplete inconsistent index index+1
+indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value init initramfs initrd
+input input-data inrelease insecure inside inspect inspected inst install installation installed installed.find installed.includes
+installed.known installed.value installed_version installedpackagesquery installing installs installtime instead int intel
+intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
+interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active
+is-system-running is_nested is_running iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot issue
+issued issuer issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal
+journal_stream journalctl journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back
+keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned
+kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage
+kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools
+key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know known known_hosts knownvalue knows
+kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check last-copy
+last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes lead_days
+lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets level lib lib64 libc6
+libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib
+limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes
+limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links linstor linux linux-image
+linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers
+listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration
+live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
+loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm
+local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read logfiles
+logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look looks loop
+loopback lose loses loses-quorum lost lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls
+lsblk lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json machines.name.host made
+madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode maintenance-off
+maintenance-on maintenance.deadline major majority make makecache makes makestep making man manage managed management manager
+manager_status managers manages manual manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources
+mapping mappings maps mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
+max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart
+mayhaveendedearlier mb md5 mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime
+meanwhile media meet memavailable member members membership memory memory_reserve_percent memorybytes memtotal menu merge mess
+message message_id messages meta metadata method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib
+microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration migrations
+milliseconds min min_mon_release min_size mindepth mins minute minutes mirror mirrors misplaced missed missing missing.has
+missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules moment mon mon_clock_skew
+mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status
+mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath
+multipathd must muted mv my n name name-server named namei namely nameopt names namescves narrowed-hook nas ne nearly necessary
+need needed needed_kib needrestart needrestart-ver needs needs-operator needsrestart negative neighbour neither net net_id
+net_setup_link netstat network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel
+new_kernel new_kernel_series_days new_vmid newer newest newkey newly next next-boot next-run next-schedule next_entry
+nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run no-all-versions no-answer no-block no-checks
+no-group-separator no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-release-info no-remove
+no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto
+noautoscale nobackfill nobody nocanonicalize node node-affinity node-health node-id node-maintenance node.done node.drained
+node.js node.kernel-error nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodown
+noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive noout nor
+norebalance norecover normal normally noscrub nosnaptrim nosuffix not not-after not-allowed-nodes not-approved not-back not-due
+not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-redundant not-started
+not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification notifications
+notify notime notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx
+nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nvidia nvidia-vgpu nvme
+nvmeof o o+rx o0 object object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of
+off off-node offer offered offers offline offline-migration offset often ok ok-to-stop old old-kernel old_crush_straw_calc_version
+old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure on-link on_repository_change
+onbehalfof onboot oncalendar once one one-time ones online only only-upgrade onto oom open opened openmediavault opens
+openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating operation operations operator opt option optional
+options options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally
+orization orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished
+osdmap_flags osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data out-of-support
+out-truncated outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overfill
+overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256
+pacific package package-versions packages packages.added pacman page paid panic parameter parent parse parsed parselineafter part
+partial partially partition partitions partitions.length partly pass pass-stdin passed passed-through passes passin passing
+passphrase passthrough passwd password patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel
+pause-between paused pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk
+pem pending period periodic perl permanently permission permissions persists personalities pg_availability pg_degraded
+pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pglog_hardlimit pgp phase phased php phrase physical pib pick picks pid
+pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned
+pins.value.pinnedfornextboot pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
+plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman podman-restart.service point
+policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
+pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
+portals ports positive possible possibly possibly-worse post post-invoke post-invoke-success postinst postponed power power-cycle
+ppid pre-invoke precheck precondition predict prefer preferences prefers prefetch-drain prefix preparation prepare prepared
+preparing present present.length present.some presents pretty_name prevent prevents previous previously print print-uris
+print_new_entries print_pins printed printf prints priorities priority private privileges probably probe probes problem problems
+problems.html procedure proceed process processes processess processing processstoppederror produced program program.js programs
+programss progress prometheus promises prompt property prose protect protect-off protect.failed protected proto prove provide
+provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
+proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel
+proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service
+proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
+proxroll-page-act.socket proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update
+proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service
+proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune-backups
+pruning ps pub public publickey published pubout purge purged_snapdirs purging push put put-back puts pve pve-cluster
+pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager
+pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2
+pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
+pveversion pwd pypy python q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga qi qm qmcreate
+qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qu queried query-status querying querystring question
+queued quick quick-boots quiet quincy quorate quorum quorum_votes quot quotes r radosgw rahz raid raid-complete raise ran rand
+raspbian raw rbd rc-service rc-status rc.starting re-enable re-enabled reach reachable reached reaches reactivated read read-only
+read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really
+reason reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only reboot-request reboot-required reboot.announced
+reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilt
+receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently recipe recipes recommended
+record recorded recording records recover recovered recovering recovery recovery_deletes recreate recur red reduce redundancy reef
+references refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses
+regid registered regression regular rehearse reinstall reinstalled reject rejected rejected-version rejecting rejection
+rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-boot release-ceph
+release-interfaces release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service
+release-version release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining
+remains remember remember-guest remote removals remove remove-job remove_job removed removes removing remv rename renamed
+renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repeat
+repeat-maintenance-request repeated repeats replace replaced replaced-programs replaces replacing replica replica-migration
+replicas replicate replication replication.cfg repo_uri repoid repoquery report report-exit-code report-failure reported
+reportformat reporting reports repositories repository req reqopt request request-again request-ha-move request-ha-state
+request.env request_start request_start_balance request_stop requested requesting requests require require-osd-release
+require_osd_release required requiredby requirements requires resembles resend reserve reset reset-failed resets resilver
+resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources
+resources.cfg respected respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration
+restart-needed restart-osds restart-over-ssh restart_for_fixes restartcount restarted restarting restartingunits restarts
+restartsec restore restored restores restoring restrict restricted result result.stderr result.stdout results resume resumed
+retention retried retries retry retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed
+return_guests returned returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr
+ripemd-160 risk rl rm rmdir rng0 rocky role roles roll roll-back rollback rollback.failed rolled rolled-back rolling rolling-back
+rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes row row.uuid rows
+rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline
+run.finished run.paused run.resumed running running-kernel running-machine running.known running.value runningkernel
+runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rz s safe safely safety said sake samba same
+same-run sandboxed sat saturday save save-log save_env saved saved_entry savedentry saving saw say says sbin scan schedule
+schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes
+script scripts scrub sdn search searched second seconds secret secrets section secure security security-fix security-fixes
+security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
+separately series serve served server serverauth servers serves service service-files service-type service.d service.killed
+services serving session sessions set set-cookie set-oneshot set_serial setenv setpriv sets setsid setting settings settled setup
+several severity sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short shortens shortly should show
+show-error show-keys show-user showformat showhold shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts
+shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence
+silenced silences silent similar simulate simulated since single site site-wide sites six size sizes skip skipped skippedmachines
+slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps
+snapshot snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot
+softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise source
+source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest
+special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srv srvrestart srvstop
+ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd
+sta stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests
+start-here start-job start-operation start-osds start-update started starting starts starttls startup stat state state.startedat
+state.status states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin
+stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop
+stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
+storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange strict
+string structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr subsysnqn
+subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite suites suits summary sun
+sunday superseded supervise supervisorctl supervisord support support_end supported supports sure survive survives suse suspect
+suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync sync-direction synced synchronisation
+synchronised syncing syntax sys.audit sysctl.extra sysread system systemctl systemd systemd-analyze systemd-boot systemd-boot-efi
+systemd-boot-tools systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd.set_credential systemd_invocation_id
+systemd_user_unit systems t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp
+team tee telegram telemetry_changed tell template temporarily temporary ten term test test-builtin tested testing tests text
+text.matchall text.split textquery than that thaw thawed the their theirs them themselves then there these they thin thinpool
+third third-party this those three through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl
+timeout timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp title tls tmpdir
+tn_discovery_portal tn_portals to today together token told told-ahead tolerate tolerated tomorrow too too-long too-many
+too-much-output too-old too_few_pgs took tool tools total touch towards tr tracking tracks traffic transfers transient transport
+trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles
+true truenas truncated trust trust-model trusted trusts try try-kernel trying tue tuesday tunnel turn turns twelve twice two
+two-factor two-node two_node tx1 type types typical typo tz tzif u u+x uap ubuntu ucf-dist ucsta udev udevadm udp udpports uefi ui
+uid ulimit umask un unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades
+unauthorised unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified
+unclear unconfirmed undecided undef undeletable under under-way understood undo undoes undoing undone undrain undrain.not-ready
+unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit
+unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlisted unload unlock unlock-and-remove
+unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces
+unprivileged unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill
+unsafe unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until until-acting until-resumed
+untold untried unusable unused unverified up up-again up-to-date update update-app update-command update-grub update-initramfs
+update-state update-trials update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed
+upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us
+usable usage usb usb.cfg use use-pty used user users userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16
+utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor verbose
+verification verified verify verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs visibility
+visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume
+volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait
 wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned
 warning warnings warns was watch watchdog watching way wc wd web web-interface web.listen-address webhook webserviceerror wed
 wednesday week weeks went went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaFacts, HaRule, HaServiceFacts } from '../../../src/model/cluster/cluster-state.ts';
-import { isLrmNeededForDrain, mayHaRestartContainerOn } from '../../../src/model/cluster/ha-lrm.ts';
+import { hasTaskForService, isLrmNeededForDrain, mayHaRestartContainerOn } from '../../../src/model/cluster/ha-lrm.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 
 function buildHa(service: Partial<HaServiceFacts>, rules: readonly HaRule[] | 'unread' = [], maintenanceRequested = true): HaFacts {
@@ -37,3 +37,16 @@ for (const [situation, ha, expected] of [
   test(`a drain ${expected ? 'needs' : 'does not need'} the LRM if ${situation}`, () => {
     assert.equal(isLrmNeededForDrain('pve2', ha), expected);
   });
+
+test('a move has begun if its guest has a task other than the order', () => {
+  const tasks = [
+    { type: 'qmigrate', id: '101' },
+    { type: 'vzshutdown', id: '102' },
+    { type: 'hamigrate', id: '103' },
+    { type: 'vzdump', id: '' },
+  ];
+  assert.deepEqual(
+    ['vm:101', 'ct:102', 'vm:103', 'vm:1101'].filter((sid) => hasTaskForService(sid, tasks)),
+    ['vm:101', 'ct:102'],
+  );
+});

@@ -140,7 +140,7 @@ export const handBackToHaHandler: MachineStepHandler = {
         advice: 'to see the commands, run: proxroll changes',
       });
     }
-    await requestHaServiceStateChange(getLocalShell(context), change.sid, 'started');
+    await requestHaServiceStateChange(getLocalShell(context), change.sid, change.requested ?? 'started');
   },
   probe: async (step, _memo, context) => {
     const change = findIgnoredChange(step, context);

@@ -24,6 +24,7 @@ import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { pinKernelHandler, rejectHandler, unpinKernelHandler } from './rollback.ts';
 import { canaryHandler } from './canary.ts';
 import { readPartialAptUpgrade } from '../../debian/partial-upgrade.ts';
+import { withLrmDeadlockRecovery } from './lrm-deadlock.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
@@ -41,7 +42,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'guard-on': startRebootAlertTimersHandler,
   'guard-off': stopRebootAlertTimersHandler,
   // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
-  upgrade: {
+  upgrade: withLrmDeadlockRecovery({
     readPartialResult: ({ node, set }, _remembered, context) => readPartialAptUpgrade(node, set, context),
     ...createAptUpgradeHandler(
       (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
@@ -49,7 +50,7 @@ export const pveStepHandlers: NodeStepHandlers = {
     ),
     recheck: repeatNodeChecksUnlessRebooted,
     needsRecheck: mayBeMissingQuorumVotes,
-  },
+  }),
   'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
   'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
