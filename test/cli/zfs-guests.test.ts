@@ -155,3 +155,14 @@ test('uses the backup in the next run after a shortage that the size of the disk
   await site.passNights();
   assert.deepEqual([isPatched(), program.log.includes('usb:backup/')], [true, true]);
 });
+
+for (const [title, spec] of [
+  ['a thick zvol', { ...vm, thickDataBytes: 350 * GiB }],
+  ["another tool's snapshots", { zfsSnapshots: ['autosnap_02:00'] }],
+] as const)
+  test(`rehearses the plan of a guest with ${title}`, async () => {
+    const { program } = await createSite(spec, 'snapshot: if-possible, backup: usb');
+    const { out } = await program.calls(['rehearse', 'wiki']);
+    assert.match(out, /A run would finish/);
+    assert.doesNotMatch(out, /differ/);
+  });

@@ -8,6 +8,8 @@ import {
 } from '../../../src/stages/os-patching/plan-machine.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders/cluster.ts';
+import { creditRestartByNodes } from '../../../src/engine/machines/before-nodes.ts';
+import type { NodePlan } from '../../../src/model/plan/plan.ts';
 
 test('restarts only for packages that need it, and never restarts a container for a kernel', () => {
   const set = packageSet('linux-image-6.12.57+deb13-amd64');
@@ -46,4 +48,22 @@ test('notes side effects in the plan, and adds the guest agent only with a resta
     planMachinePatching('guests', machine, { ...found, pending: packageSet(name), restart: [] }, createOsPatchingHandlers())?.note;
   assert.equal(noteOf('nginx'), 'unattended-upgrades also installs updates on this machine');
   assert.equal(noteOf('libc6'), 'the guest agent will be installed; unattended-upgrades also installs updates on this machine');
+});
+
+test('plans no deletion of a snapshot for a guest that only restarts', () => {
+  const found = { tool: 'apt', kernels: [], snapshot: true, needed: [], wave: undefined, restart: ['required by dbus'] } as const;
+  const machine = { title: 'vm 120 (web)', name: 'web', settings: { snapshot: true as const, checks: [] } };
+  const turn = planMachinePatching('guests', machine, { ...found, pending: packageSet() }, createOsPatchingHandlers());
+  assert.deepEqual(
+    turn?.steps.map(({ kind }) => kind),
+    ['guests:look', 'guests:restart', 'guests:prove'],
+  );
+});
+
+test('asks for no restart of a guest with withheld updates if patching its node restarts it', () => {
+  const subject = 'ct 111 (mqtt)';
+  const skipped = { subject, why: 'rejected; a restart is due', whyIfRestarted: 'rejected' };
+  const turn: Pick<NodePlan, 'disrupts'> = { disrupts: [{ vmid: 111, title: subject, effect: 'restart' }] };
+  assert.deepEqual(creditRestartByNodes(skipped, { nodePlans: [turn as NodePlan] }), { subject, why: 'rejected' });
+  assert.deepEqual(creditRestartByNodes(skipped, { nodePlans: [] }), { subject, why: 'rejected; a restart is due' });
 });
