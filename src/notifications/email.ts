@@ -129,9 +129,9 @@ function renderParts(parts: readonly AdvicePart[]): string {
     .join('');
 }
 
-function buildFooter({ host, atMs, run }: NotificationMessage, attachmentNote: string): readonly AdvicePart[] {
+function buildFooter({ host, atMs, run, facts }: NotificationMessage, attachmentNote: string): readonly AdvicePart[] {
   const text = `proxroll on ${host}, ${formatDateTime(atMs)}${attachmentNote === '' ? '' : `; ${attachmentNote}`}`;
-  if (run === undefined) return [{ kind: 'prose', text }];
+  if (run === undefined || facts.some(({ name }) => name === 'report')) return [{ kind: 'prose', text }];
   return [
     { kind: 'prose', text: `${text}; for details:` },
     { kind: 'command', text: 'proxroll status' },

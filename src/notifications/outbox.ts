@@ -49,5 +49,5 @@ export function isUnclaimed({ claimedAtMs }: OutboxEntry, nowMs: number): boolea
 
 export function markAsDelayed(message: NotificationMessage): NotificationMessage {
   const note = `This message of ${formatDateTime(message.atMs)} could not be delivered earlier, and may be out of date.`;
-  return { ...message, text: message.text === '' ? note : `${note}\n${message.text}` };
+  return { ...message, text: message.text === '' ? note : `${note} ${message.text}` };
 }
