@@ -15,12 +15,13 @@ import { findMachinePlan } from '../machines/turn-updates.ts';
 import { findScheduleOfRun } from '../schedules/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
+import { listRemainingMachineWork } from '../../model/run/event.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
   if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
   if (result === undefined && state.phase === 'abandoned') return record;
-  const skip = findFault(record.title, state) ?? findWaitForOtherMachines(record, state);
+  const skip = findFault(record.title, state) ?? findWaitForOtherMachines(record, state) ?? findRebootStillLeft(record, state);
   const unfinished = record.unfinished?.filter(
     (work) => (work.result === 'skipped' && skip !== undefined) || !hasWorkSucceeded(work, record, state),
   );
@@ -66,6 +67,16 @@ function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<
   const wasSkipped = record.unfinished?.some(({ result }) => result === 'skipped') === true;
   if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
   return { why: listLeftOutUpdates({ withheld }).join('; '), remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined) };
+}
+
+/** A node that waits for its reboot is not patched by installing another fix. */
+function findRebootStillLeft(
+  { title, unfinished = [] }: MachineRecord,
+  state: RunState,
+): Pick<UnpatchedMachine, 'why' | 'remedy'> | undefined {
+  const turn = state.nodesDone.find(({ node, stage, rebooted }) => node === title && stage === undefined && !rebooted);
+  const [why] = turn === undefined || state.manualNode !== undefined ? [] : listRemainingMachineWork(turn);
+  return why !== undefined && unfinished.some(({ result }) => result === 'skipped') ? { why } : undefined;
 }
 
 /** Returns whether the run has done the work, or shows that it is no longer wanted. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toSimPendingPackage } from '../../../sim/packages/apt-state.ts';
 import { buildContainer, NightlySite, securityFix } from './nightly-site.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
 
 const patchAll = 'guests.patch: { type:ct: true }';
 const securityOnly = 'targets: type:ct, upgrade: security';
@@ -96,4 +97,15 @@ test('status names guests together only if they are left out for the same reason
   const site = await NightlySite.create(guests, 'guests.patch: { type:ct: true, tag:frozen: never }');
   await site.passNights();
   assert.match(await type(site, 'status'), /does not select it; also ct 112 \(older\) left out: ct 110 \(wiki\): it runs Arch Linux/);
+});
+
+test('a node that may not reboot stays one problem while it gets further fixes', async () => {
+  const site = await NightlySite.create({ 110: buildContainer('wiki') }, '', 'stages: nodes');
+  const node = site.program.world.node('pve1');
+  publishPackages(node, [{ name: 'libc6', to: '2.41-13' }]);
+  await passDays(site, 2);
+  publishPackages(node, [securityFix]);
+  await site.passNights();
+  assert.equal(node.apt.installed.get('libexpat1'), '2.7.1-2+deb13u1');
+  assert.match(await type(site, 'status'), /pve1: not patched, since 2026-03-03/);
 });
