@@ -7,6 +7,7 @@ import { disruptionGroup } from './groups/disruption.ts';
 import type { AreaGroup } from './groups/group.ts';
 import { messagesGroup } from './groups/messages.ts';
 import { nodeChecksGroup } from './groups/node-checks.ts';
+import { recordsGroup } from './groups/records.ts';
 import { rollbackGroup } from './groups/rollback.ts';
 import { runControlGroup } from './groups/run-control.ts';
 
@@ -31,6 +32,7 @@ export const areaGroups: readonly AreaGroup[] = [
   rollbackGroup,
   runControlGroup,
   messagesGroup,
+  recordsGroup,
 ];
 
 export function listAreas(): readonly Area[] {

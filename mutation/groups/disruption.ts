@@ -32,6 +32,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot.ts',
     'src/stages/pve/steps/reboot-request.ts',
     'src/stages/os-patching/steps/restart.ts',
+    'src/stages/os-patching/steps/ha-restart.ts',
     'src/stages/pve/steps/reboot-guard.ts',
     'src/stages/pve/steps/canary.ts',
     'src/stages/pve/rollout/backup-jobs.ts',

@@ -4,14 +4,13 @@
  *
  * To see a repair, a refresh repeats the checks of the run that caused the damage. That run's journal is kept until then.
  */
-import { findSchedule } from '../../config/schedules.ts';
 import { readRun } from '../../engine/journal/stored-runs.ts';
 import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
+import type { Inventory } from '../../model/inventory/inventory.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -21,7 +20,8 @@ import { inspectPatchedMachine, listNodeRegressions, listProbeRegressions, type 
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/records/turn-result.ts';
 import { findDoubt } from '../../engine/machines/remaining-work.ts';
-import type { UnfinishedWork, UnverifiedTurn } from '../../model/records/turn-facts.ts';
+import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
+import { endObsoleteWork } from './obsolete-work.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -35,7 +35,7 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   for (const record of await readMachineRecords(runtime.ports.store, cluster))
     for (const turn of listUnpassedTurns(record)) reviews.set(getKey(turn), await reviewTurn(record, turn, cluster, runtime));
   const update = (record: MachineRecord): MachineRecord => ({
-    ...(inventory === undefined ? record : applyInventory(record, inventory, cluster, runtime)),
+    ...(inventory === undefined ? record : endObsoleteWork(record, inventory, cluster, runtime)),
     unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
   });
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
@@ -97,42 +97,4 @@ async function inspectDamage(
     context,
   );
   return { ...own, regressions: [...own.regressions, ...probed] };
-}
-
-/** Ends the work that no run has to do any more. Excluding a machine ends a skip, but a failure is only no longer watched. */
-function applyInventory(record: MachineRecord, { rows }: Inventory, cluster: ClusterState, { config, stages }: Runtime): MachineRecord {
-  const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault } = record;
-  if (unfinished.length === 0 && repositoryFault === undefined) return record;
-  const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
-  const isUnwatched = row?.enrolled === false;
-  const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
-  const isObsolete = ({ work, result, schedule: name }: UnfinishedWork): boolean => {
-    if (isUnwatched) return result === 'skipped';
-    if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
-    const schedule = name === undefined ? undefined : findSchedule(config, name);
-    // A skip may also name a whole stage. The next run of its schedule decides about that.
-    if (result === 'skipped' && schedule !== undefined && (row === undefined || name === unconfirmedSchedule)) return false;
-    return row === undefined ? isRemoved : needsNothing(row, schedule?.config.upgrade === 'full' && config.upgrade !== 'full');
-  };
-  return {
-    ...record,
-    unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...work, isUnwatched })),
-    unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
-    // The package lists of such a machine are no longer refreshed.
-    repositoryFault: isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? undefined : repositoryFault,
-  };
-}
-
-/** @param countsSkippedUpdates - True if the problem's schedule installs more than the top-level `upgrade`, which a refresh applies. */
-function needsNothing(
-  { reading, readError, skipReason, lastListRefresh, hasUpdateCommand }: InventoryRow,
-  countsSkippedUpdates: boolean,
-): boolean {
-  if (reading === undefined || (readError ?? skipReason ?? lastListRefresh?.error ?? hasUpdateCommand) !== undefined) return false;
-  const { updates, unnamedUpdates = 0, restartReasons, rejectedVersions = [] } = reading;
-  return (
-    updates.every(({ skippedByConfig }) => skippedByConfig === true && !countsSkippedUpdates) &&
-    restartReasons.known &&
-    unnamedUpdates + restartReasons.value.length + rejectedVersions.length === 0
-  );
 }

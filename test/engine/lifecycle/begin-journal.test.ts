@@ -13,7 +13,7 @@ test('waiting runs are still found, in their order, after 25 others have passed 
     const journal = await harness.drive(
       beginJournal(harness.runtime, { ...beginning, run: `20260302-0300-${50 - index}` }, () => undefined),
     );
-    if (index > 0) await harness.drive(journal.record({ type: 'run.finished', left: [] }));
+    if (index > 0) await harness.drive(journal.record({ type: 'run.finished', patched: [], left: [] }));
   }
   assert.deepEqual(
     (await listUnfinishedRuns(store)).map(({ run }) => run),
@@ -33,6 +33,6 @@ for (const [patch, expected] of [
       beginJournal(harness.runtime, beginning, ({ event }) => void seen.push(event.type, 'protectedGuests' in event)),
     );
     assert.match(harness.disk.files.get('unfinished') ?? '', /20260302-0300-00/);
-    await harness.drive(journal.record({ type: 'run.finished', left: [] }));
+    await harness.drive(journal.record({ type: 'run.finished', patched: [], left: [] }));
     assert.deepEqual(seen, ['run.began', expected, 'run.finished', false]);
   });

@@ -1,93 +1,119 @@
-/** Only evidence or a person ends a problem. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { publishPackages } from '../../../sim/packages/apt.ts';
+import { configSchema } from '../../../src/config/schema.ts';
 import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
-import { app, FailingSite, fix } from '../../stages/lasting-failures/site.ts';
-import type { ShellHooks } from '../../../sim/runtime/shell.ts';
-import { buildContainer, NightlySite } from '../../engine/records/nightly-site.ts';
+import { reviewOpenProblems } from '../../../src/inventory/problems/review-problems.ts';
+import { collectInventory } from '../../../src/inventory/refresh.ts';
+import { unknownValue } from '../../../src/model/query-result.ts';
+import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
+import type { UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
+import { firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
+import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
 
-async function refresh({ program }: Pick<FailingSite, 'program'>): Promise<string> {
-  await program.clock.pass(2 * 3_600_000);
-  await program.calls(['updates', '--refresh']);
-  return (await readOpenProblems(program.disk.open())).map(({ kind, isUnwatched }) => `${kind}${isUnwatched ? ' unwatched' : ''}`).join();
+interface Review {
+  readonly change?: (guest: GuestWithBaseline) => unknown;
+  readonly journal?: (events: readonly RunEvent[]) => readonly RunEvent[] | 'damaged';
+  readonly turn?: Partial<UnverifiedTurn>;
+  readonly record?: Partial<MachineRecord>;
+  readonly afterMinutes?: number;
+  readonly is?: 'excluded' | 'unlisted' | 'refreshed';
 }
 
-async function createAfterUpdate(settings = 'backup: usb', badVersions = ['libexpat1=1.1']): Promise<FailingSite> {
-  const site = await FailingSite.create([{ pending: [fix] }, {}], settings, badVersions);
-  await site.passNights(1);
-  return site;
+async function review({ change, journal, turn, record, afterMinutes = 0, is }: Review): Promise<string> {
+  const subject = await createGuestWithBaseline();
+  const { harness, events } = subject;
+  await subject.turn.addRun(firstRun, journal?.(events) ?? events);
+  const unverified = [{ ...buildUnverifiedTurn('unknown'), run: firstRun, ...turn }];
+  const machines = [{ title, guest: { kind: 'lxc', vmid: 120, name: 'media' }, unverified, ...record }];
+  harness.disk.files.set('inventory/machines.json', JSON.stringify({ lastRunCounter: 20260215, machines }));
+  change?.(subject);
+  await harness.advance(afterMinutes * 60_000 + 15_000);
+  const runtime = is === 'excluded' ? { ...harness.runtime, config: configSchema.parse({}) } : harness.runtime;
+  const cluster = await harness.drive(harness.context.refreshClusterState());
+  const refreshed = is === 'refreshed' ? await harness.drive(collectInventory(runtime, cluster, { fetchLists: false })) : undefined;
+  await harness.drive(
+    reviewOpenProblems(runtime, is === 'unlisted' ? { ...cluster, guests: unknownValue('no quorum') } : cluster, refreshed?.inventory),
+  );
+  assert.deepEqual(harness.bugs, []);
+  const [problem] = await readOpenProblems(runtime.ports.store);
+  if (problem === undefined) return 'none';
+  return [problem.kind, problem.isUnconfirmed && 'unconfirmed', problem.isUnwatched && 'unwatched', problem.evidence]
+    .filter(Boolean)
+    .join(', ');
 }
 
-/** Returns the days of March of the backups that remain. */
-async function install(site: FailingSite, name: string): Promise<readonly number[]> {
-  site.nightly.skipNight();
-  publishPackages(site.getSystem(110), [{ ...app, name }]);
-  await site.passNights(1);
-  return site.program.world.backups.all.map(({ atMs }) => new Date(atMs).getUTCDate());
-}
-
-test('a withheld security fix stays open when the update command fails once and recovers', async () => {
-  const updateCommand = { exitCode: 0, unchanged: true };
-  const site = await FailingSite.create([{ pending: [fix], updateCommand }], 'snapshot: true, update: update-app', ['libexpat1=1.1']);
-  for (const exitCode of [0, 0, 1, 0]) {
-    updateCommand.exitCode = exitCode;
-    await site.passNights(1);
-    assert.equal(await refresh(site), 'failure');
-  }
+const stop: Review = { change: (guest) => guest.stop() };
+const remove: Review = { change: (guest) => guest.remove() };
+const lost: Review = { journal: () => 'damaged' };
+const neverSeen: Review = { ...lost, turn: { isLost: true } };
+const onlyMoved: Review = { journal: () => [] };
+const doubt: RunEvent = { type: 'warned', subject: title, headline: '', advice: '', isDoubt: true };
+const patched = (result: 'verified' | 'work-left' | 'failed', gapAtMs = 4): Partial<MachineRecord> => ({
+  lastTurn: { run: '', atMs: 5, result },
+  gapAtMs,
 });
+const node = { title: 'pve3', guest: undefined };
 
-for (const [settings, kind] of [
-  ['backup: usb', 'damage'],
-  ['snapshot: true', 'failure'],
-] as const)
-  test(`excluding a guest only stops watching its ${kind}, until a person accepts it`, async () => {
-    const site = await createAfterUpdate(settings);
-    const { config = '' } = site.program;
-    const excluded = config.replace('guests.patch: {', 'guests.patch: { web0: never,');
-    for (const now of [excluded, config, excluded]) {
-      site.program.config = now;
-      assert.equal(await refresh(site), now === config ? kind : `${kind} unwatched`);
-    }
-    await site.print('updates', '110', '--accept');
-    assert.equal(await refresh(site), '');
-  });
-
-test('a broken guest whose journal is lost keeps its backup until a person gives it up', async () => {
-  const site = await createAfterUpdate();
-  await install(site, 'one');
-  const { files } = site.program.disk;
-  for (const path of files.keys()) if (path.startsWith('runs/20260302')) files.delete(path);
-  assert.equal(await refresh(site), 'damage');
-  assert.match(await site.print('status'), /is lost, so only proxroll updates 110 --accept/);
-  assert.deepEqual(await install(site, 'two'), [2, 6]);
-  await site.print('updates', '110', '--accept');
-  assert.deepEqual(await install(site, 'three'), [8]);
-});
-
-test('damage that only a refresh has seen outlasts the loss of the records', async () => {
-  const site = await createAfterUpdate('backup: usb', []);
-  site.nightly.setUnits(110, [], ['web.service']);
-  assert.equal(await refresh(site), 'damage');
-  await install(site, 'one');
-  site.program.disk.files.set('inventory/machines.json', '{');
-  assert.deepEqual(await install(site, 'two'), [2, 6]);
-  assert.equal(await refresh(site), 'damage');
-});
-
-test('a guest that cannot be inspected is not repaired', async () => {
-  let isSilent = false;
-  const silence: ShellHooks = {
-    before: ({ host }) => (isSilent && host.startsWith('ct 110') ? { do: 'fail', kind: 'no-answer', detail: 'no answer' } : undefined),
-  };
-  const site = await NightlySite.create({ 110: buildContainer('wiki', { pending: [fix] }) }, 'guests.patch: { type:ct: true }', undefined, [
-    silence,
-  ]);
-  site.breakAtNextUpgrade(110);
-  await site.passNights();
-  site.repair(110);
-  isSilent = true;
-  assert.equal(await refresh(site), 'damage');
-  isSilent = false;
-  assert.equal(await refresh(site), '');
-});
+const reviews: readonly (readonly [what: string, review: Review, expected: RegExp])[] = [
+  ['passes its baseline', {}, /^none/],
+  ['has a service down', stop, /^damage, service web.service is not running$/],
+  ['is doubtful and has a service down', { ...stop, turn: { verdict: 'doubtful' } }, /^doubt, service/],
+  [
+    'passes only one of two baselines',
+    { record: { unverified: [buildUnverifiedTurn('broken'), { ...buildUnverifiedTurn('broken'), run: firstRun }] } },
+    /^damage/,
+  ],
+  ['has passed before', { ...stop, turn: { verdict: 'passed' } }, /^none/],
+  [
+    'cannot be inspected',
+    {
+      change: ({ harness }) =>
+        harness.faults.arm({ host: title, times: Infinity, does: { kind: 'fails', as: 'unreachable', when: 'before' } }),
+    },
+    /^damage, (?!unconfirmed)/,
+  ],
+  ['is stopped', { change: ({ guest }) => (guest.status = 'stopped') }, /^damage, it is not running$/],
+  ['has become a template', { change: ({ guest }) => Object.assign(guest, { template: true, status: 'stopped' }).set('template', '1') }, /^none/],
+  ['is excluded', { is: 'excluded' }, /^damage, unconfirmed, unwatched$/],
+  ['is missing from an unreadable list', { is: 'unlisted' }, /^damage, unconfirmed$/],
+  ['has lost a service right after the run', { ...remove, afterMinutes: 2 }, /^damage, service/],
+  ['has lost a service later', { ...remove, afterMinutes: 16 }, /^none/],
+  ['lacks a service that it had at the first inspection', { ...remove, turn: { removedByRun: [] } }, /^none/],
+  ['has lost a service in a doubtful turn', { ...remove, afterMinutes: 16, journal: (events) => [...events, doubt] }, /^damage, service/],
+  ['was only moved, and runs', { ...onlyMoved, is: 'excluded' }, /^none/],
+  [
+    'has lost its journal, and was patched since',
+    { ...lost, record: patched('verified') },
+    /is lost, so only proxroll updates 120 --accept/,
+  ],
+  ['has lost its journal, and is excluded', { ...lost, is: 'excluded' }, /unwatched/],
+  ['is unknown', neverSeen, /only its next update/],
+  ['is unknown, and was verified since', { ...neverSeen, record: patched('verified') }, /^none/],
+  ['is unknown, and has since only missed a restart', { ...neverSeen, record: patched('work-left') }, /^none/],
+  ['is unknown, and has failed since', { ...neverSeen, record: patched('failed') }, /^damage/],
+  ['is unknown, and was verified before', { ...neverSeen, record: patched('verified', 5) }, /^damage/],
+  ['is a node that works', { ...onlyMoved, record: node }, /^none/],
+  [
+    'is a silent node',
+    {
+      ...onlyMoved,
+      record: node,
+      change: ({ harness }) =>
+        harness.faults.arm({ host: 'pve3', times: Infinity, does: { kind: 'fails', as: 'unreachable', when: 'before' } }),
+    },
+    /^damage/,
+  ],
+  ['is a node without its journal that was verified since', { ...lost, record: { ...node, ...patched('verified') } }, /^none/],
+  [
+    'is a node that is no longer worse',
+    { record: { ...node, unverified: [], worsening: { ...buildFailedCommand(), holdsKernel: true } } },
+    /^none/,
+  ],
+  ['was removed from the configuration', { record: { ...node, title: 'nas' } }, /^none/],
+  ['has a failed command', { record: { unfinished: [buildFailedCommand()] } }, /^failure/],
+  ['no longer has its failed command at a refresh', { record: { unfinished: [buildFailedCommand()] }, is: 'refreshed' }, /^none/],
+];
+for (const [what, one, expected] of reviews)
+  test(`reviews a damaged machine that ${what}`, async () => assert.match(await review(one), expected));

@@ -142,7 +142,7 @@ test('installs a fix although the bad package has a new bad version before every
     publishPackages(site.getSystem(110), [{ ...app, to }]);
     nights.push(...(await site.passNights(1)));
   }
-  assert.deepEqual(nights.slice(2), ['110 libexpat1', '110 app']);
+  assert.deepEqual(nights.slice(1), ['110 libexpat1', '110 app, 110 roll-back', '110 app']);
   assert.deepEqual(site.listRejections(), []);
 });
 

@@ -1,0 +1,18 @@
+/** The files that decide when a problem ends, and so when a copy loses its protection. */
+import type { AreaGroup } from './group.ts';
+
+export const recordsGroup: AreaGroup = {
+  name: 'records',
+  requiredPercent: 90,
+  sources: [
+    'src/model/records/held-copies.ts',
+    'src/engine/records/match-cluster.ts',
+    'src/engine/lifecycle/begin-journal.ts',
+    'src/inventory/problems/review-problems.ts',
+    'src/inventory/problems/inspect-damage.ts',
+  ],
+  extraTests: {
+    'inventory/problems/inspect-damage': ['test/inventory/problems/review-problems.test.ts'],
+    'engine/records/match-cluster': ['test/inventory/problems/review-problems.test.ts'],
+  },
+};

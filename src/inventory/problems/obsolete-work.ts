@@ -1,0 +1,50 @@
+/** Decides from a fresh inventory which unfinished work no run has to do any more. */
+import { findSchedule } from '../../config/schedules.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
+import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
+
+/** Excluding a machine ends a skip, but a failure is only no longer watched. */
+export function endObsoleteWork(
+  record: MachineRecord,
+  { rows }: Inventory,
+  cluster: ClusterState,
+  { config, stages }: Runtime,
+): MachineRecord {
+  const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault } = record;
+  if (unfinished.length === 0 && repositoryFault === undefined) return record;
+  const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
+  const isUnwatched = row?.enrolled === false;
+  const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
+  const isObsolete = ({ work, result, schedule: name }: UnfinishedWork): boolean => {
+    if (isUnwatched) return result === 'skipped';
+    if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
+    const schedule = name === undefined ? undefined : findSchedule(config, name);
+    // A skip may also name a whole stage. The next run of its schedule decides about that.
+    if (result === 'skipped' && schedule !== undefined && (row === undefined || name === unconfirmedSchedule)) return false;
+    return row === undefined ? isRemoved : needsNothing(row, schedule?.config.upgrade === 'full' && config.upgrade !== 'full');
+  };
+  return {
+    ...record,
+    unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...work, isUnwatched })),
+    unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
+    // The package lists of such a machine are no longer refreshed.
+    repositoryFault: isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? undefined : repositoryFault,
+  };
+}
+
+/** @param countsSkippedUpdates - True if the problem's schedule installs more than the top-level `upgrade`, which a refresh applies. */
+function needsNothing(
+  { reading, readError, skipReason, lastListRefresh, hasUpdateCommand }: InventoryRow,
+  countsSkippedUpdates: boolean,
+): boolean {
+  if (reading === undefined || (readError ?? skipReason ?? lastListRefresh?.error ?? hasUpdateCommand) !== undefined) return false;
+  const { updates, unnamedUpdates = 0, restartReasons, rejectedVersions = [] } = reading;
+  return (
+    updates.every(({ skippedByConfig }) => skippedByConfig === true && !countsSkippedUpdates) &&
+    restartReasons.known &&
+    unnamedUpdates + restartReasons.value.length + rejectedVersions.length === 0
+  );
+}

@@ -1,0 +1,74 @@
+/** Only evidence or a person ends a problem. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { publishPackages } from '../../../sim/packages/apt.ts';
+import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
+import { app, FailingSite, fix } from '../../stages/lasting-failures/site.ts';
+
+async function refresh({ program }: FailingSite): Promise<string> {
+  await program.clock.pass(2 * 3_600_000);
+  await program.calls(['updates', '--refresh']);
+  return (await readOpenProblems(program.disk.open())).map(({ kind, isUnwatched }) => `${kind}${isUnwatched ? ' unwatched' : ''}`).join();
+}
+
+async function createAfterUpdate(settings = 'backup: usb', badVersions = ['libexpat1=1.1']): Promise<FailingSite> {
+  const site = await FailingSite.create([{ pending: [fix] }, {}], settings, badVersions);
+  await site.passNights(1);
+  return site;
+}
+
+/** Returns the days of March of the backups that remain. */
+async function install(site: FailingSite, name: string): Promise<readonly number[]> {
+  site.nightly.skipNight();
+  publishPackages(site.getSystem(110), [{ ...app, name }]);
+  await site.passNights(1);
+  return site.program.world.backups.all.map(({ atMs }) => new Date(atMs).getUTCDate());
+}
+
+test('a withheld security fix stays open when the update command fails once and recovers', async () => {
+  const updateCommand = { exitCode: 0, unchanged: true };
+  const site = await FailingSite.create([{ pending: [fix], updateCommand }], 'snapshot: true, update: update-app', ['libexpat1=1.1']);
+  for (const exitCode of [0, 0, 1, 0]) {
+    updateCommand.exitCode = exitCode;
+    await site.passNights(1);
+    assert.equal(await refresh(site), 'failure');
+  }
+});
+
+for (const [settings, kind] of [
+  ['backup: usb', 'damage'],
+  ['snapshot: true', 'failure'],
+] as const)
+  test(`excluding a guest only stops watching its ${kind}, until a person accepts it`, async () => {
+    const site = await createAfterUpdate(settings);
+    const { config = '' } = site.program;
+    const excluded = config.replace('guests.patch: {', 'guests.patch: { web0: never,');
+    for (const now of [excluded, config, excluded]) {
+      site.program.config = now;
+      assert.equal(await refresh(site), now === config ? kind : `${kind} unwatched`);
+    }
+    await site.print('updates', '110', '--accept');
+    assert.equal(await refresh(site), '');
+  });
+
+test('a broken guest whose journal is lost keeps its backup until a person gives it up', async () => {
+  const site = await createAfterUpdate();
+  await install(site, 'one');
+  const { files } = site.program.disk;
+  for (const path of files.keys()) if (path.startsWith('runs/20260302')) files.delete(path);
+  assert.equal(await refresh(site), 'damage');
+  assert.match(await site.print('status'), /is lost, so only proxroll updates 110 --accept/);
+  assert.deepEqual(await install(site, 'two'), [2, 6]);
+  await site.print('updates', '110', '--accept');
+  assert.deepEqual(await install(site, 'three'), [8]);
+});
+
+test('damage that only a refresh has seen outlasts the loss of the records', async () => {
+  const site = await createAfterUpdate('backup: usb', []);
+  site.nightly.setUnits(110, [], ['web.service']);
+  assert.equal(await refresh(site), 'damage');
+  await install(site, 'one');
+  site.program.disk.files.set('inventory/machines.json', '{');
+  assert.deepEqual(await install(site, 'two'), [2, 6]);
+  assert.equal(await refresh(site), 'damage');
+});
