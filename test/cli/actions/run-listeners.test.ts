@@ -8,7 +8,7 @@ import type { RunState } from '../../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { node, clusterState } from '../../builders/cluster.ts';
-import { toJournalEntries, toRunState, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
 import type { RunListener } from '../../../src/notifications/run-listener.ts';
 import { createAlarmLog } from '../../../src/cli/actions/alarm-log.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
