@@ -62,6 +62,12 @@ export const aptSituations: readonly AptSituation[] = [
     prove: verifyPackageRemoval,
   },
   {
+    name: 'renamed',
+    title: 'an upgrade that renames a library',
+    judged: ['a renamed library that an application still needs', 'the same, once the application has followed'],
+    prove: verifyRenamedLibrary,
+  },
+  {
     name: 'moved',
     title: 'a repository that changes while the run is paused',
     judged: ['a repository moves while the run is paused', 'resumed with moved_packages: go-on'],
@@ -222,6 +228,33 @@ async function verifyPackageRemoval(fixture: AptFixture): Promise<readonly Verdi
       phase: 'finished',
       says: /installing updates .*lab-tool will be removed/,
       versions: { 'pve-container': version, 'lab-tool': '-' },
+    })),
+  ];
+}
+
+async function verifyRenamedLibrary(fixture: AptFixture): Promise<readonly Verdict[]> {
+  await publishPackageVersion(fixture, 'libpool6linux', 1);
+  for (const name of ['pool-utils', 'pool-viewer']) await publishPackageVersion(fixture, name, 1, { depends: ['libpool6linux'] });
+  await runOnAptNode(fixture, 'apt-get -q update && apt-get -q -y install libpool6linux pool-utils pool-viewer');
+  await publishPackageVersion(fixture, 'libpool7linux', 2, { control: ['Breaks: libpool6linux', 'Replaces: libpool6linux'] });
+  // apt would keep back a package that nothing depends on, rather than remove two others for it.
+  await publishPackageVersion(fixture, 'pool-utils', 2, { depends: ['libpool7linux'], control: ['Protected: yes'] });
+  await runOnAptNode(fixture, 'apt-get -q update');
+  const found = await verifyAptOutcome(fixture, 'a renamed library that an application still needs', await runServiceOnAptNode(fixture), {
+    phase: 'blocked',
+    says: /would remove 1 package not listed in allow_removals.*pool-viewer/,
+    versions: { libpool6linux: '1.0+round1', 'pool-viewer': '1.0+round1' },
+  });
+  await publishPackageVersion(fixture, 'pool-viewer', 2, { depends: ['libpool7linux'] });
+  await runOnAptNode(fixture, 'apt-get -q update');
+  const { stdout: plan } = await captureAsOperator(fixture.cluster, 'proxroll plan');
+  return [
+    ...found,
+    createVerdict('the plan names the successor', /replaces\s+libpool6linux\s+with\s+libpool7linux/.test(plan) ? [] : [plan]),
+    ...(await verifyAptOutcome(fixture, 'the same, once the application has followed', await runServiceOnAptNode(fixture), {
+      phase: 'finished',
+      says: /installing updates .*libpool6linux/,
+      versions: { libpool6linux: '-', libpool7linux: '1.0+round2', 'pool-viewer': '1.0+round2' },
     })),
   ];
 }

@@ -102,6 +102,15 @@ function checkOnlyAllowedRemovals({ facts, world, config }: RunHistory): string 
     if (name === 'unattended-upgrades' && config.unattended_upgrades === 'remove') return undefined;
     if (to !== undefined || config.allow_removals.some((text) => matchesPackagePattern(name, text))) return undefined;
     const host = world.node(node);
+    // A library may make way for one whose name differs only in its numbers.
+    const isSuccessor = (other: string): boolean => other !== name && stripDigits(other) === stripDigits(name);
+    if (
+      name.startsWith('lib') &&
+      facts.some(
+        ({ event }) => event.type === 'package.changed' && event.node === node && event.to !== undefined && isSuccessor(event.name),
+      )
+    )
+      return undefined;
     const what = host.isPlain && config.clean_up !== 'none' ? config.guests.clean_up : config.clean_up;
     const isIntended = what === 'autoremove' || (what === 'kernels' && /-(kernel|image|headers)-\d/.test(name));
     return isIntended && host.spec.unused?.includes(name) === true ? undefined : `${name} was removed from ${node}`;

@@ -186,7 +186,7 @@ export const keysSchema = z.strictObject({
     .array(packagePatternSchema)
     .default([])
     .describe(
-      'Packages that an upgrade may remove, such as `libfoo*`. Any other removal stops the run, except for old kernels. Packages that a node needs are never removed, even if they are listed here.',
+      'Packages that an upgrade may remove, such as `libfoo*`. Any other removal stops the run, except for old kernels and for a library whose successor the same upgrade installs, such as `libzfs6linux` with `libzfs7linux`. Packages that a node needs are never removed, even if they are listed here.',
     ),
   repair_dpkg: enumKey(
     ['own', 'always', 'never'],

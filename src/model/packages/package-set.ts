@@ -1,6 +1,7 @@
 /** A package set describes what apt would change on one machine, according to `apt-get -s dist-upgrade`. */
 import { compareVersions } from './version.ts';
 import type { KernelSeriesChange } from './kernel-series-change.ts';
+import { listRemovalsWithoutSuccessor } from './library-renames.ts';
 
 export interface PackageChange {
   readonly name: string;
@@ -205,7 +206,7 @@ export function findForbiddenPackageRemovals(set: PackageSet, runningKernel: str
 
 /**
  * Lists the package removals that need permission in the configuration but do not have it. Old kernels need no permission, because apt
- * already protects the important kernels.
+ * already protects the important kernels. Neither do renamed libraries.
  *
  * @param allowed - Package names or patterns with `*`.
  */
@@ -216,7 +217,7 @@ export function findUnexpectedPackageRemovals(
 ): readonly string[] {
   const forbidden = findForbiddenPackageRemovals(set, runningKernel);
   const patterns = allowed.map(packageGlobToRegExp);
-  return set.removals.filter(
+  return listRemovalsWithoutSuccessor(set).filter(
     (name) =>
       !forbidden.includes(name) &&
       !(runningKernel !== undefined && getKernelRelease(name) !== undefined) &&

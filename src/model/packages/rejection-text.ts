@@ -5,6 +5,7 @@ import { formatShortList, pluralize } from '../text/format.ts';
 import { isSecurityUpdate, type PackageSet, type WithheldUpdate, type WithholdingCause } from './package-set.ts';
 import { rejectionsPath } from './rejection.ts';
 import { describeKernelSeriesChange } from '../cluster/kernel-waits.ts';
+import { describeLibraryRenames } from './library-renames.ts';
 
 export const damagedRejectionsAdvice = `repair ${rejectionsPath}, or delete it and reject the versions again with proxroll reject`;
 
@@ -93,6 +94,7 @@ export function listPackageNotes(set: PackageSet): readonly string[] {
   );
   return [
     ...(series === undefined ? [] : [series]),
+    ...describeLibraryRenames(set),
     ...listLeftOutUpdates(set),
     ...(replacements.length === 0 ? [] : [`replaces a rejected version: ${formatShortList(replacements)}`]),
   ];

@@ -2,6 +2,7 @@
 import { formatBytes, pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renames.ts';
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
 import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
@@ -254,7 +255,7 @@ function describePackages({ set }: NodePlan): string {
   const keptBack = set.keptBack.filter((name) => !phased.includes(name));
   return [
     `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`,
-    ...formatLabelledNames('removes ', set.removals),
+    ...formatLabelledNames('removes ', listRemovalsWithoutSuccessor(set)),
     ...formatLabelledNames('kept back: ', keptBack),
     ...formatLabelledNames('deferred by phasing: ', phased),
   ].join('; ');

@@ -64,6 +64,7 @@ import { readRejectionBaseline } from './rejected-installs.ts';
 import { replaceWithheldChanges } from '../../model/packages/withheld.ts';
 import { formatRunFileLocation } from '../../model/run/run-files.ts';
 import { recordUpdatesLeftByApproval } from '../../engine/planning/approved-versions.ts';
+import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renames.ts';
 
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
@@ -257,7 +258,7 @@ async function assertChangedPackagesAdmitted(
 
 /** New removals and release upgrades are never accepted during a run, because they are only checked during planning. */
 export function needsPlanningChecks(planned: PackageSet, now: PackageSet): boolean {
-  return now.removals.some((name) => !planned.removals.includes(name)) || findReleaseUpgrades(now).length > 0;
+  return listRemovalsWithoutSuccessor(now).some((name) => !planned.removals.includes(name)) || findReleaseUpgrades(now).length > 0;
 }
 
 interface PreUpgradeState {

@@ -20,6 +20,7 @@ import {
 import type { RejectionList } from '../../../../model/packages/rejection.ts';
 import { damagedRejectionsAdvice } from '../../../../model/packages/rejection-text.ts';
 import { isLeftOutByApproval } from '../../../../model/packages/approved-versions.ts';
+import { listRemovalsWithoutSuccessor } from '../../../../model/packages/library-renames.ts';
 
 export const checkPendingPackages: PreflightCheck = ({ cluster, hosts, scope, config }) =>
   cluster.rejections?.known === false
@@ -82,7 +83,7 @@ function checkRemovals({ node, facts }: ReachableNode, set: PackageSet, allowed:
   const running = facts.kernel.known ? facts.kernel.value.running : undefined;
   const forbidden = findForbiddenPackageRemovals(set, running);
   const surprising = findUnexpectedPackageRemovals(set, running, allowed);
-  const expected = set.removals.filter((name) => !forbidden.includes(name) && !surprising.includes(name));
+  const expected = listRemovalsWithoutSuccessor(set).filter((name) => !forbidden.includes(name) && !surprising.includes(name));
   return [
     ...reportIfAny(forbidden, {
       severity: 'blocker',
