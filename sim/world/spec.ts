@@ -110,6 +110,9 @@ export interface NodeSpec {
    */
   readonly grubOn?: string;
   readonly staleEsp?: boolean;
+  /** The free space on each of the `esps` (700 by default), and the size of a kernel with its initrd (100). */
+  readonly espFreeMib?: number;
+  readonly kernelMib?: number;
   /** Packages that are on hold in apt. */
   readonly held?: readonly string[];
   /** Packages that a dist-upgrade would remove. */

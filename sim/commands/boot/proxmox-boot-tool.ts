@@ -78,3 +78,17 @@ function printStatus(process: SimProcess): number {
   }
   return 0;
 }
+
+/** Simulates `bootPartitionSpaceScript`, with clusters of 4 KiB. */
+export function printBootPartitionSpace(process: SimProcess): number {
+  const { esps = [], espFreeMib = 700, kernelMib = 100 } = process.node.spec;
+  const usedClusters = 76_800;
+  for (const share of [0.25, 0.75]) process.out(`kernel file ${Math.round(kernelMib * share * 2 ** 20)}`);
+  for (const uuid of esps)
+    process.out(
+      '      4096 bytes per cluster',
+      `/dev/disk/by-uuid/${uuid}: 21 files, ${usedClusters}/${usedClusters + Math.floor(espFreeMib * 256)} clusters`,
+    );
+  process.out('end');
+  return 0;
+}

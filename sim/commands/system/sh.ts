@@ -35,6 +35,8 @@ import { aptPinsWrapperScript } from '../../../src/clients/apt/pins.ts';
 import { simulatedRejectionScripts } from '../cluster/rejections.ts';
 import { restartingUnitsScript } from '../../../src/stages/pve/clients/restarting-units.ts';
 import { printRestartingUnits } from './unit-facts.ts';
+import { bootPartitionSpaceScript } from '../../../src/stages/pve/clients/boot/partition-space.ts';
+import { printBootPartitionSpace } from '../boot/proxmox-boot-tool.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -51,6 +53,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
+  if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);

@@ -254,11 +254,26 @@ function buildPinSpec(
 }
 
 /** Copies the EFI partitions. Other boot loaders differ only in whether they support a one-time entry. */
-function buildLoaderSpec({ loader }: KernelFacts, { bootOnce }: HostFacts): Pick<NodeSpec, 'esps' | 'loader' | 'grubOn'> {
+function buildLoaderSpec(
+  { loader }: KernelFacts,
+  { bootOnce, bootSpace }: HostFacts,
+): Pick<NodeSpec, 'esps' | 'espFreeMib' | 'kernelMib' | 'loader' | 'grubOn'> {
   const by = bootOnce?.known === true && bootOnce.value.can ? bootOnce.value.by : undefined;
   if (loader?.kind === 'managed')
-    return { esps: loader.partitions.map(({ uuid }) => uuid), loader: by === 'systemd-boot' ? 'systemd-boot' : 'grub' };
+    return {
+      esps: loader.partitions.map(({ uuid }) => uuid),
+      loader: by === 'systemd-boot' ? 'systemd-boot' : 'grub',
+      ...buildBootSpaceSpec(bootSpace),
+    };
   return by === 'grub' ? { grubOn: '/dev/sda2' } : {};
+}
+
+/** Every partition of the copy is as full as the fullest real one. */
+function buildBootSpaceSpec(space: HostFacts['bootSpace']): Pick<NodeSpec, 'espFreeMib' | 'kernelMib'> {
+  if (space?.known !== true || space.value.partitions.length === 0) return {};
+  const { partitions, kernelBytes } = space.value;
+  const espFreeMib = Math.min(...partitions.map(({ freeBytes }) => freeBytes)) / 2 ** 20;
+  return kernelBytes === undefined ? { espFreeMib } : { espFreeMib, kernelMib: kernelBytes / 2 ** 20 };
 }
 
 function getHostPveMajor(facts: HostFacts, codename: string | undefined): PveMajor {

@@ -74,6 +74,8 @@ const nodeSchema = z.strictObject({
   'grub-default': z.string().optional(),
   'block-devices': z.record(z.string(), z.string()).optional(),
   esps: z.array(z.string()).optional(),
+  'esp-free-mib': z.number().nonnegative().optional(),
+  'kernel-mib': z.number().nonnegative().optional(),
   'stale-esp': z.boolean().optional(),
   loader: z.enum(['systemd-boot', 'grub']).optional(),
   'read-only-firmware': z.boolean().optional(),

@@ -52,6 +52,8 @@ export interface HostFacts {
   /** How long the kernel has been pinned. It is missing if there is no pin. */
   readonly kernelPinAge?: Age;
   readonly bootOnce?: QueryResult<BootOnceSupport>;
+  /** Missing unless proxmox-boot-tool manages the node's partitions. */
+  readonly bootSpace?: QueryResult<BootPartitionSpace>;
   /** Missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
   /** The packages whose kernel driver is loaded. */
@@ -203,6 +205,12 @@ export interface RollbackPin {
 export type BootLoader =
   | { readonly kind: 'grub' }
   | { readonly kind: 'managed'; readonly partitions: readonly BootPartition[]; readonly grub?: true };
+
+export interface BootPartitionSpace {
+  readonly partitions: readonly { readonly uuid: string; readonly freeBytes: number }[];
+  /** The size of the running kernel with its initrd. It is missing if they are no longer in `/boot`. */
+  readonly kernelBytes?: number;
+}
 
 export interface BootPartition {
   readonly uuid: string;

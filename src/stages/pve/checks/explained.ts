@@ -202,8 +202,9 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'sch
     fix: 'Free up space: `apt autoremove` removes old kernels, and `journalctl --vacuum-size=200M` removes old logs.',
   },
   'boot-space': {
-    means: '`/boot` or the EFI partition has less than `limits.boot_free_mib` free, so another kernel may not fit.',
-    fix: 'Remove old kernels: `apt autoremove`.',
+    means:
+      '`/boot` or the EFI partition has less than `limits.boot_free_mib` free, so another kernel may not fit. On the partitions of proxmox-boot-tool, each pending kernel needs the size of the running one plus a tenth, and at most that limit.',
+    fix: 'Remove old kernels: `apt autoremove`. proxmox-boot-tool also keeps the last kernel of the previous series, until you uninstall it by name.',
   },
   'archive-space': {
     means: '`/var/cache/apt/archives` has too little space for the downloads.',

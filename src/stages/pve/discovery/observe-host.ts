@@ -93,6 +93,7 @@ import type { KernelWaits } from './kernel-waits.ts';
 import { getNodeSettings } from '../../../config/node-settings.ts';
 import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
 import { restartingUnitsQuery } from '../clients/restarting-units.ts';
+import { bootPartitionSpaceQuery } from '../clients/boot/partition-space.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -175,6 +176,7 @@ async function observeFacts(
     rebootMark,
     rebootPackages,
     kernelBuffer,
+    bootSpace,
     active,
     backupLogs,
     madeBackups,
@@ -218,6 +220,7 @@ async function observeFacts(
     kernel,
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors,
+    ...(bootLoader.known && bootLoader.value.kind === 'managed' ? { bootSpace } : {}),
     ...pinAge,
     changedSinceBoot: changed,
     ...(loadedDrivers.length === 0 ? {} : { loadedDrivers }),
@@ -267,6 +270,7 @@ const slowerQueries = {
   staleProcesses: replacedExecutableProcessesQuery,
   subscribed: hasSubscriptionKeyQuery,
   fileSystems: nodeFileSystemsQuery,
+  bootSpace: bootPartitionSpaceQuery,
   zfs: zpoolStatusQuery,
   zfsPools: zpoolNamesQuery,
   redundancySystems: redundancySystemsQuery,

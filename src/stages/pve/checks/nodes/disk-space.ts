@@ -4,6 +4,7 @@
  */
 import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
 import { findFileSystemForPath } from '../../../../model/cluster/file-systems.ts';
+import type { BootPartitionSpace } from '../../../../model/cluster/node.ts';
 import { aptCachePath } from '../../../../model/packages/archive-retention.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
 import {
@@ -13,6 +14,8 @@ import {
   type PreflightScope,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { listKernelReleases } from '../../plan/reboot-reasons.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
@@ -25,7 +28,50 @@ export const checkRootFileSystemSpace: PreflightCheck = ({ hosts, config, scope 
 export const checkBootPartitionSpace: PreflightCheck = ({ hosts, config, scope }) =>
   hosts
     .filter((host) => mayInstallPackages(host, scope))
-    .flatMap((host) => listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)));
+    .flatMap((host) =>
+      [
+        ...listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)),
+        checkManagedPartitions(host, config.limits.boot_free_mib * mib),
+      ].flat(),
+    );
+
+/** A new kernel is usually a little larger than the running one. */
+const kernelGrowthFactor = 1.1;
+
+/**
+ * proxmox-boot-tool copies each new kernel to all of its partitions. One of 512 MiB with its usual three or four kernels may never have
+ * `limits.boot_free_mib` free, so that limit only caps the estimate for each kernel.
+ */
+function checkManagedPartitions(
+  { node, facts: { kernel, pending, bootSpace } }: ReachableNode,
+  limitBytes: number,
+): PreflightCheckFindings {
+  if (bootSpace === undefined || !pending.known || !kernel.known || kernel.value.loader?.kind !== 'managed') return [];
+  const { partitions, kernelBytes = limitBytes }: BootPartitionSpace = valueOrDefault(bootSpace, { partitions: [] });
+  const releases = [...new Set(listKernelReleases(pending.value))];
+  return kernel.value.loader.partitions.flatMap(({ uuid, versions, gone }): PreflightCheckFindings => {
+    const count = releases.filter((release) => !versions.includes(release)).length;
+    if (count === 0 || gone === true) return [];
+    const freeBytes = partitions.find((partition) => partition.uuid === uuid)?.freeBytes;
+    if (freeBytes === undefined)
+      return {
+        severity: 'warning',
+        subject: node,
+        headline: `free space on boot partition ${uuid} of ${node} is unknown`,
+        evidence: bootSpace.known ? 'fsck.fat cannot read it' : bootSpace.why,
+        advice: `on ${node}: proxmox-boot-tool status`,
+      };
+    const requiredBytes = count * Math.min(Math.round(kernelBytes * kernelGrowthFactor), limitBytes);
+    if (freeBytes >= requiredBytes) return [];
+    return {
+      severity: 'blocker',
+      subject: node,
+      headline: `boot partition ${uuid} of ${node} has too little space for another kernel`,
+      evidence: `${formatBytes(freeBytes)} free; ${formatBytes(requiredBytes)} required; it holds ${versions.join(', ') || 'no kernel'}`,
+      advice: `uninstall an old kernel that it holds, or lower limits.boot_free_mib; to see which are kept, run on ${node}: proxmox-boot-tool kernel list`,
+    };
+  });
+}
 
 /** Lists the paths that need space for a new kernel. Plain GRUB reads kernels from `/boot`, so its EFI partition needs no space. */
 function listKernelPaths({ facts: { kernel } }: ReachableNode): readonly string[] {
