@@ -76,7 +76,7 @@ function stopCorosync(node: SimNode, { corosync, clustered, latencies }: World):
 }
 
 /** The invariants demand a stop only for these lines. They do not use proxroll's own rules, so that they can catch a mistake in them. */
-const certainFault = /Unit Hang|transmit queue.* timed out|\bBUG: |^nvme .*timeout|failed command: |I\/O error, dev (sd|nvme)/;
+const certainFault = /Unit Hang|transmit queue.* timed out|\b(BUG|Oops): |^nvme .*timeout|failed command: |I\/O error, dev (sd|nvme)/;
 
 const regressionFaults = {
   hangsAtBoot: (kernel: string): Fault => ({

@@ -13,6 +13,8 @@ export interface SimJournaledBoot {
   firstEntryMs: number;
   endedAtMs?: number | undefined;
   markers: BootMarker[];
+  /** The kernel's messages, once the boot has ended. */
+  kernelLog?: readonly string[];
   /** The uptime at the last entry about a shutdown. */
   shutdownUptimeMs?: number;
 }
@@ -32,6 +34,7 @@ export class SimBootJournals {
       if (event.type === 'node.asked-to-reboot') last.markers.push('shutdown-requested');
       else if (event.type === 'node.down') {
         last.endedAtMs = node.getWallTimeMs(atMs);
+        last.kernelLog = [...node.kernelErrors];
         if (event.how === 'reboot' || event.how === 'shutdown') last.markers.push('shutdown-reached', 'journal-stopped');
       } else if (event.soft === true) {
         last.endedAtMs = undefined;

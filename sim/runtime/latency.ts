@@ -48,6 +48,8 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
     case 'od':
     case 'grub-editenv':
       return 0;
+    case 'journalctl':
+      return argv[1] === '--priority=warning..warning' ? 0 : latencies.localMs;
     case 'timeout':
       return argv[2] === 'getent' ? 0 : latencies.localMs;
     case 'ip':

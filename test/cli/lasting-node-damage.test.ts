@@ -171,3 +171,21 @@ test('the status of a paused drain no longer announces the pause', async () => {
   assert.doesNotMatch(status, /the run will pause once/);
   assert.equal(status.match(/proxroll rollback pve3/g)?.length, 1);
 });
+
+for (const [line, isHeld] of [
+  ['<4>Oops: general protection fault, maybe for address 0x1: 0000 [#1] SMP NOPTI', true],
+  ['<4>WARNING: CPU: 2 PID: 412 at net/core/dev.c:3341', false],
+] as const)
+  test(`one crash after "${line}" ${isHeld ? 'holds the kernel back until that is accepted' : 'only warns'}`, async () => {
+    const { program, world, read, runKernel } = await createSite();
+    await runKernel(9, 'run pve3');
+    world.node('pve3').kernelErrors.push(line);
+    world.boot.cutPower(world.node('pve3'), 'power', true);
+    await program.clock.pass(hourMs);
+    const check = await read('check');
+    assert.equal(/new kernel errors on pve3/.test(check), isHeld, check);
+    const options = [...new Set(check.match(/ --accept [\w/.:,@+-]+\w/g))];
+    assert.equal(options.length > 0, isHeld, check);
+    const log = await read(`run --yes${options.join('')}`);
+    assert.equal(world.node('pve2').runningKernel, '6.14.11-9-pve', log);
+  });

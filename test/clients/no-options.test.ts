@@ -71,6 +71,8 @@ import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts
 import { brokenRepositoryVersionsQuery } from '../../src/clients/apt/broken-repositories.ts';
 import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
 import { zfsSnapshotsQuery, zfsUsedReservationQuery } from '../../src/stages/os-patching/clients/zfs.ts';
+import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
+import { earlierKernelErrorsQuery, earlierKernelWarningsQuery } from '../../src/stages/pve/clients/boot/kernel-log.ts';
 
 type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
@@ -111,6 +113,9 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   diskSizesQuery: [diskSizesQuery],
   runningMachinesQuery: [runningMachinesQuery],
   isShareUsableQuery: [isShareUsableQuery],
+  deviceRolesQuery: [deviceRolesQuery],
+  earlierKernelErrorsQuery: [earlierKernelErrorsQuery],
+  earlierKernelWarningsQuery: [earlierKernelWarningsQuery],
   deviceNumberQuery: [deviceNumberQuery],
   scriptSyntaxErrorQuery: [scriptSyntaxErrorQuery],
   calendarStartsQuery: [calendarStartsQuery],

@@ -4,15 +4,12 @@
  */
 import type { BootMarker } from '../../hosts/boot-journal.ts';
 import type { SimProcess } from '../../hosts/process.ts';
-import { readKernelLog } from '../../hosts/kernel-noise.ts';
+import { printKernelJournal } from './dmesg.ts';
 
 export function simulateJournalctl(process: SimProcess): number {
-  if (process.argv.includes('--dmesg')) {
-    process.out(...readKernelLog(process.node, process.world.spec.kernelNoise, process.world.timers.now()));
-    return 0;
-  }
   if (process.argv.includes('--output=json')) return printBootEntries(process);
   const getOption = (name: string): string | undefined => process.argv.find((arg) => arg.startsWith(`${name}=`))?.slice(name.length + 1);
+  if (process.argv.includes('--dmesg')) return printKernelJournal(process, getOption);
   const name = getOption('--unit') ?? '';
   const sinceMs = Number(getOption('--since')?.replace('@', '') ?? 0) * 1000;
   const lines =

@@ -37,6 +37,8 @@ import { restartingUnitsScript } from '../../../src/stages/pve/clients/restartin
 import { printRestartingUnits } from './unit-facts.ts';
 import { bootPartitionSpaceScript } from '../../../src/stages/pve/clients/boot/partition-space.ts';
 import { printBootPartitionSpace } from '../boot/proxmox-boot-tool.ts';
+import { deviceRolesScript } from '../../../src/stages/pve/clients/boot/kernel-devices.ts';
+import { printDeviceRoles } from './dmesg.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -54,6 +56,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);
+  if (flag === '-c' && script === deviceRolesScript) return printDeviceRoles(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);

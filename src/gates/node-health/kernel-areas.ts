@@ -18,7 +18,8 @@ export function compareKernelLog(question: NodeHealthQuestion, { kernelErrors: l
   if (known === undefined || (isVerified(question) && (!mayHaveRebooted || (isOnlyWarning && !log.known)))) return [];
   const describe = (kernelErrors: readonly string[], more: Pick<Difference, 'weight' | 'key'>) =>
     kernelErrors.length === 0 ? [] : [{ headline: formatNewKernelErrors(node, kernelErrors), kernelErrors, ...more }];
-  return compareReading('kernel-log', log, (lines) => {
+  return compareReading('kernel-log', log, (current) => {
+    const lines = [...(question.observed.boots?.faults ?? []), ...current];
     const errors = listNewKernelErrors(known, lines).filter((line) => classifyKernelMessage(line) !== 'external');
     const open = listNewKernelErrors(acceptedKernelErrors, errors);
     const accepted = errors.filter((line) => !open.includes(line));

@@ -22,6 +22,22 @@ const externalPatterns: readonly RegExp[] = [
   /(\bdev |\bdevice |\()(loop|nbd|rbd|drbd|sr)#/,
 ];
 
+/** A host works without these devices, so their errors only warn. An oops in one of their drivers is still a fault. */
+const expendablePatterns: readonly RegExp[] = [
+  // `labelKernelMessages` has looked the device up.
+  /^\[(radio|graphics|removable disk|guest volume)\] /,
+  /^(Bluetooth|bt(usb|intel|mtk)|iwl|ath#k|mt#|rtw|brcm|mwifiex|ieee#)|(^| )wl(an#|[ops]#|x)/,
+  /^(i#|xe) .*(\[drm\]|\bGPU\b)|^(amdgpu|radeon|nouveau|nvidia|NVRM|snd_hda_intel|\[drm)|Request device \[graphics\]/,
+  /(\bdevice |\()zd#/,
+];
+
+/**
+ * Matches the unmasked messages that prove a fault, although Linux logs them at `warning`: an oops, corrupt memory or a dead adapter.
+ * `WARNING: CPU` and `RIP:` are missing, because harmless warnings print them too. journalctl gets this pattern as well.
+ */
+export const faultAtWarningPattern =
+  /^(Oops|general protection fault|refcount_t:|list_(add|del) |NETDEV WATCHDOG)|: [0-9a-f]{4} \[#\d+\]|^nvme .{0,200}(controller is down|timeout, reset controller|after reset failure)/;
+
 /** The drivers of storage, network and USB host adapters. A host can lose a sensor or a sound card without harm, but none of these. */
 const adapterDriver =
   /^(infiniband )?(aacraid|ahci|arcmsr|hpsa|isci|lpfc|megaraid_sas|mpi#mr|mpt#?sas|mvsas|nvme|pm#xx|qla#xxx|smartpqi|atlantic|be#net|bnx#x?|bnxt_(en|re)|i#e|ice|ig[bc]|ixgbe|mlx#_(core|en)|qede?|r#|sfc|tg#|xhci_hcd)[ :#_]/;
@@ -34,7 +50,7 @@ const adapterFailure =
 /** A blocked task is missing on purpose, because a slow disk or a stalled NFS server blocks tasks too. */
 const faultPatterns: readonly RegExp[] = [
   // An oops, a failed assertion, or corrupt memory
-  /(^|[:[] )(BUG|Oops|PANIC)\b|^kernel BUG|^#PF:|^VERIFY|^WARNING: .*\bCPU[:#]|^RIP: #:|^refcount_t:|^list_(add|del) /,
+  /(^|[:[] )(BUG|Oops|PANIC)\b|^kernel BUG|^#PF:|^VERIFY|^WARNING: .*\bCPU[:#]|^RIP: #:|^refcount_t:|^list_(add|del) |: # \[##\]/,
   /kernel panic|general protection fault|invalid opcode|double fault|recursive fault|unable to handle kernel|^usercopy:|detected buffer overflow/i,
   // A lockup
   /\b(soft|hard) lockup|^rcu:|\brcu_\w+ (self-)?detected|irq #: nobody cared/i,
@@ -48,12 +64,13 @@ const faultPatterns: readonly RegExp[] = [
   // A hung adapter
   /\b(unit|tx|rx|scsi) hang\b|NETDEV WATCHDOG|transmit (queue.*)?timed out|\btx[ _]timeout|\breset(ting)? adapter/i,
   /controller (is down|not responding)|HC died|Host System Error|PCIe link lost|adapter (abort|reset|dead)|\bfault[ _]state/i,
-  /\bGPU (hang|lockup|reset|has fallen off)|\bring \S+ timeout|firmware (has )?crashed|Microcode SW error/i,
+  /firmware (has )?crashed/i,
 ];
 
 export function classifyKernelMessage(line: string): KernelMessageClass {
   const masked = maskKernelMessage(line);
   if (externalPatterns.some((pattern) => pattern.test(masked))) return 'external';
+  if (expendablePatterns.some((pattern) => pattern.test(masked))) return 'unclear';
   if ((adapterDriver.test(masked) || adapterInterface.test(masked)) && adapterFailure.test(masked)) return 'fault';
   return faultPatterns.some((pattern) => pattern.test(masked)) ? 'fault' : 'unclear';
 }

@@ -6,10 +6,14 @@
  */
 const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
 
+/** Intel's integrated graphics always has this address. Its IOMMU faults must not pass for those of another device. */
+const intelGraphics = /Request device \[(?:0x|0000:)?00:(?:0x)?02\.0\]/;
+
 /** Replaces the numbers and disk letters in a message with `#`. The result is only for comparing, and is never shown. */
 export function maskKernelMessage(line: string): string {
   return line
     .trim()
+    .replace(intelGraphics, 'Request device [graphics]')
     .replace(hardwareAddress, (parts) => (/[\d#]/.test(parts) ? parts.replace(/[^:.]+/g, '#') : parts))
     .replace(/\b0x[0-9a-f]+\b/gi, '#')
     .replace(/\b(?=[a-f]*\d)[0-9a-f]+\b/gi, '#')

@@ -172,7 +172,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'sch
   'lead-node': {
     means:
       'Nodes wait with a new kernel until `lead_node` has run that version for `lead_days` without a crash and without getting worse. It is a warning if the lead node has crashed or got worse, or if it is off, excluded, held or pinned. All other updates are installed.',
-    fix: 'Repair what the finding names, or look at `journalctl --dmesg --priority=err` on the lead node. If the kernel is bad, use `proxroll rollback`. If it is fine, `proxroll run --now` installs the newest kernel on all nodes, once you accept any `failed-kernel` finding.',
+    fix: 'Repair what the finding names, or look at `journalctl --dmesg --priority=warning` on the lead node. If the kernel is bad, use `proxroll rollback`. If it is fine, `proxroll run --now` installs the newest kernel on all nodes, once you accept any `failed-kernel` finding.',
     more: 'The uptimes before and after an orderly reboot add up. A crash or a power cut restarts the count, and so does a reboot that is missing from the system journal of the lead node. After it got worse, the count restarts when it is next seen healthy. While the others wait for its kernel, the lead node takes no newer one, unless its count has restarted or it has got worse. Kernel faults count even with `kernel_errors: warn`, except those that the run warned about after the reboot.',
   },
   'kernel-pin': {

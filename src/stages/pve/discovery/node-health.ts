@@ -20,7 +20,7 @@ import type { KernelRecord } from '../../../model/cluster/update-trials.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { StorageState } from '../../../model/run/health.ts';
-import { kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
+import { kernelErrorsQuery, kernelWarningsQuery } from '../clients/boot/kernel-log.ts';
 import { readCephFacts } from '../clients/ceph/facts.ts';
 import { readRedundantStorages, redundancySystemsQuery } from '../clients/redundancy/facts.ts';
 import { zpoolNamesQuery, zpoolStatusQuery } from '../clients/zpool.ts';
@@ -28,6 +28,7 @@ import { readBootFindings } from './boot-history.ts';
 import { readResourceFiles } from './changed-guests.ts';
 import { tryQueries } from './try-read.ts';
 import { restartingUnitsQuery } from '../clients/restarting-units.ts';
+import { resolveKernelLog } from './kernel-log.ts';
 
 export const nodeHealthQueries = {
   services: pveServiceStatesQuery,
@@ -40,6 +41,7 @@ export const nodeHealthQueries = {
   corosyncLinks: corosyncLinksQuery,
   clockSynchronised: clockSynchronisedQuery,
   kernelErrors: kernelErrorsQuery,
+  kernelWarnings: kernelWarningsQuery,
 };
 
 export interface ObservedNode {
@@ -113,7 +115,7 @@ async function observeHost(
     // Until the node's turn has ended, its record has the boot id from before its reboot.
     const boots = record?.stage === 'verified' ? await readBoots(record, bootId, shells) : undefined;
     const fallback = record && mapQueryResult(running, () => findReturnToOlderKernel(record, { running, bootId }));
-    return { host: knownValue({ ...readings, ...redundancy }), boots, fallback };
+    return { host: knownValue({ ...readings, ...redundancy, kernelErrors: await resolveKernelLog(shell, readings) }), boots, fallback };
   } catch (error) {
     return { host: toUnknown(error) };
   }

@@ -30,7 +30,7 @@ import {
   type NodeUptime,
 } from '../../../clients/linux/host.ts';
 import { readDkmsModuleFacts, readLoadedDrivers } from '../../../clients/linux/dkms.ts';
-import { dmesgErrorsQuery, mergeKernelErrors, kernelErrorsQuery } from '../clients/boot/kernel-log.ts';
+import { dmesgErrorsQuery, dmesgWarningsQuery, kernelErrorsQuery, kernelWarningsQuery } from '../clients/boot/kernel-log.ts';
 import { replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { buildKernelFacts, type KernelQueryResults, kernelQueries } from '../../../clients/linux/kernel.ts';
 import { corosyncConfigQuery } from '../../../clients/proxmox/cluster/corosync-config.ts';
@@ -94,6 +94,7 @@ import { getNodeSettings } from '../../../config/node-settings.ts';
 import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
 import { restartingUnitsQuery } from '../clients/restarting-units.ts';
 import { bootPartitionSpaceQuery } from '../clients/boot/partition-space.ts';
+import { resolveKernelLog } from './kernel-log.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -175,7 +176,9 @@ async function observeFacts(
     fetched,
     rebootMark,
     rebootPackages,
+    kernelWarnings,
     kernelBuffer,
+    bufferedWarnings,
     bootSpace,
     active,
     backupLogs,
@@ -197,7 +200,11 @@ async function observeFacts(
     [installed, installTimes].flatMap((list) => (list.known ? Object.keys(list.value) : [])),
   );
   const changed = await readPackagesNeedingRestart(target, installTimes, hostMs, upFor, kernelFacts, loadedDrivers);
-  const kernelErrors = mergeKernelErrors(facts.kernelErrors, kernelBuffer);
+  const kernelErrors = await resolveKernelLog(target, {
+    kernelErrors: facts.kernelErrors,
+    kernelWarnings,
+    buffers: [kernelBuffer, bufferedWarnings],
+  });
   const [kernel, pinAge, upgrades, dkms, redundancy, competitors, restarts, fastRestarts, backupServer, unattended] = await Promise.all([
     addRollbackPin(target, kernelFacts, kernelPins),
     readKernelPinAge(target, kernelFacts, { clock, store }),
@@ -275,7 +282,9 @@ const slowerQueries = {
   zfsPools: zpoolNamesQuery,
   redundancySystems: redundancySystemsQuery,
   kernelErrors: kernelErrorsQuery,
+  kernelWarnings: kernelWarningsQuery,
   kernelBuffer: dmesgErrorsQuery,
+  bufferedWarnings: dmesgWarningsQuery,
   isShuttingDown: isShuttingDownQuery,
 };
 

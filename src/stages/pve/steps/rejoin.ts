@@ -43,6 +43,7 @@ import { listReturningGuests } from './returning-guests.ts';
 import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts';
 import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
+import { resolveKernelLog } from '../discovery/kernel-log.ts';
 
 const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
 
@@ -285,7 +286,7 @@ async function readNode(step: WaitForNodeRecoveryStep, context: RunContext): Pro
     moment: isManual ? 'undrain' : 'rejoin',
     baseline: { ...before, storages, cephDaemons },
     observed: {
-      host: knownValue({ ...now, ...redundancy }),
+      host: knownValue({ ...now, ...redundancy, kernelErrors: await resolveKernelLog(shell, now) }),
       membership: isStandalone ? 'standalone' : 'member',
       storages: ownStorages.known ? withStorageStates(broadcastStorages, ownStorages.value) : ownStorages,
       ceph: ceph.facts,

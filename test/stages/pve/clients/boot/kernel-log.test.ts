@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { maskKernelMessage } from '../../../../../src/model/cluster/kernel-messages.ts';
-import { dmesgErrorsQuery, kernelErrorsQuery, mergeKernelErrors } from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
-import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
+import {
+  dmesgErrorsQuery,
+  dmesgWarningsQuery,
+  kernelErrorsQuery,
+  kernelWarningsQuery,
+} from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
 import { parsed } from '../../../../clients/command-results.ts';
+import { isKernelFault } from '../../../../../src/model/cluster/kernel-faults.ts';
 
 const output = 'nvme nvme0: I/O tag 12 (100c) QID 3 timeout\nnvme nvme0: I/O tag 400 (190a) QID 7 timeout\nACPI Error: AE_NOT_FOUND\n';
 
@@ -12,10 +17,26 @@ test('keeps the first of the kernel errors that differ only in numbers, as it wa
   assert.deepEqual(parsed(kernelErrorsQuery, output), once);
 });
 
-test('reads messages that the journal lost from the kernel, and falls back to the journal if that is denied', () => {
-  assert.deepEqual(mergeKernelErrors(knownValue(['b']), knownValue(['a', 'b'])), knownValue(['a', 'b']));
-  assert.deepEqual(mergeKernelErrors(knownValue(['b']), unknownValue('not permitted')), knownValue(['b']));
-  assert.equal(mergeKernelErrors(unknownValue('no journal'), knownValue(['a'])).known, false);
+for (const [line, isFault] of [
+  ['Oops: general protection fault, probably for non-canonical address 0xdead000000000122: 0000 [#1] SMP NOPTI', true],
+  ['divide error: 0000 [#1] PREEMPT SMP NOPTI', true],
+  ['refcount_t: underflow; use-after-free.', true],
+  ['list_del corruption. next->prev should be ffff8881, but was 0000', true],
+  ['nvme nvme0: controller is down; will reset: CSTS=0xffffffff, PCI_STATUS=0x10', true],
+  ['nvme nvme0: I/O tag 12 (100c) QID 3 timeout, completion polled', false],
+  ['WARNING: CPU: 2 PID: 412 at net/core/dev.c:3341 skb_warn_bad_offload+0x81/0xe0', false],
+  ['RIP: 0010:skb_warn_bad_offload+0x81/0xe0', false],
+  ['traps: java[4711] general protection fault ip:7f1 sp:7ff error:0 in libc.so.6', false],
+] as const)
+  test(`${isFault ? 'reads' : 'ignores'} the warning "${line}"`, () => {
+    for (const query of [kernelWarningsQuery, dmesgWarningsQuery])
+      assert.deepEqual(parsed(query, `${line}\n`).map(isKernelFault), isFault ? [true] : []);
+  });
+
+test('distinguishes a log without a match from a failure of journalctl', () => {
+  const parse = (stderr: string) => kernelWarningsQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 0 }, 'pve1');
+  assert.deepEqual([parse(''), parse('Journal file /var/log/journal/a~ is truncated, ignoring file.\n')], [[], []]);
+  assert.throws(() => parse('Failed to open journal\n'), /Failed to open journal/);
 });
 
 test('normalizes a message from the kernel and from the journal alike, whatever its prefix', () => {
