@@ -20,6 +20,7 @@ export const decisionsGroup: AreaGroup = {
     'src/model/plan/step-disruption.ts',
     'src/model/secrets/public-form.ts',
     'src/web/auth/permissions.ts',
+    'src/model/packages/library-renames.ts',
     'src/stages/debian/kernel-retention.ts',
   ],
   extraTests: {
@@ -34,6 +35,7 @@ export const decisionsGroup: AreaGroup = {
     'engine/planning/ended-workloads': ['test/engine/safety/ended-workloads.test.ts'],
     'gates/machine-health/steadiness': ['test/stages/os-patching/verification/verdict.test.ts'],
     'model/secrets/public-form': ['test/secrets/public-form.test.ts'],
+    'model/packages/library-renames': ['test/model/library-renames.test.ts', 'test/cli/renamed-library.test.ts'],
     'gates/admission': ['test/gates/admission-while-drained.test.ts'],
     'gates/plan-differences': [
       'test/gates/approval-coverage.test.ts',

@@ -10,7 +10,7 @@ export const nodeChecksGroup: AreaGroup = {
   sources: ['src/stages/pve/checks/nodes/', 'src/stages/pve/checks/rollback-checks.ts'],
   extraTests: {
     'stages/pve/checks/nodes/boot': [tables],
-    'stages/pve/checks/nodes/disk-space': [tables],
+    'stages/pve/checks/nodes/disk-space': [tables, 'test/stages/pve/clients/boot/partition-space.test.ts'],
     'stages/pve/checks/nodes/dpkg': [tables, aptSituations],
     'stages/pve/checks/nodes/failed-kernels': ['test/gates/watched-nodes.test.ts'],
     'stages/pve/checks/nodes/node-health': ['test/gates/watched-nodes.test.ts', 'test/cli/worsened-ha-target.test.ts'],

@@ -146,11 +146,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'rejoin.kernel-error': {
     means: 'The kernel log of the node shows errors that did not occur before the reboot.',
-    fix: 'Run `journalctl -k -p err` on the node. If the errors are harmless, resume the run, which then ignores them on all nodes; after a new kernel, add the `--accept` from the message. Otherwise run `proxroll rollback NODE`. Set `kernel_errors: warn` to get a warning instead of a pause.',
+    fix: 'Run `journalctl -k -p warning` on the node. If the errors are harmless, resume the run, which then ignores them on all nodes; after a new kernel, add the `--accept` from the message. Otherwise run `proxroll rollback NODE`. Set `kernel_errors: warn` to get a warning instead of a pause.',
   },
   'node.kernel-error': {
     means: 'A node that this run has rebooted has logged new kernel errors since it rejoined the cluster.',
-    fix: 'Run `journalctl -k -p err` on that node. If the errors are harmless, resume the run with the `--accept` from the message. Otherwise run `proxroll rollback NODE`. Set `kernel_errors: warn` to get a warning instead of a pause.',
+    fix: 'Run `journalctl -k -p warning` on that node. If the errors are harmless, resume the run with the `--accept` from the message. Otherwise run `proxroll rollback NODE`. Set `kernel_errors: warn` to get a warning instead of a pause.',
     more: 'The logs are compared before each further node is patched, again before it reboots, and when the run ends.',
   },
   'canary.failed': {

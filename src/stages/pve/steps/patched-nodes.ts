@@ -195,7 +195,7 @@ async function findKernelErrorPause(
   const pause = new PauseError('node.kernel-error', {
     headline: `the kernel of ${node} has logged new errors since its turn, so ${consequence}`,
     evidence: headline,
-    advice: `review them with journalctl -k -p err on ${node}; if they are harmless: proxroll resume`,
+    advice: `review them with journalctl -k -p warning on ${node}; if they are harmless: proxroll resume`,
     kernelErrors,
   });
   return addKernelAdvice(pause, await recordKernelFailure(node, toKernelFailure([fault]), context));
@@ -203,7 +203,7 @@ async function findKernelErrorPause(
 
 /** The command that shows more, for each area that can have warnings during a run. */
 const inspectionCommands: Partial<Record<NodeHealthArea, string>> = {
-  'kernel-log': 'journalctl -k -p err',
+  'kernel-log': 'journalctl -k -p warning',
   boot: 'journalctl -b -1 -e',
   storage: 'pvesm status',
   pool: 'zpool status',

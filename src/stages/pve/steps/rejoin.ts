@@ -160,7 +160,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   throw new PauseError('rejoin.kernel-error', {
     headline: `${node} is back, but its kernel has logged new errors`,
     evidence: kernelLog.headline,
-    advice: `review them with journalctl -k -p err on ${node}; if they are harmless: proxroll resume`,
+    advice: `review them with journalctl -k -p warning on ${node}; if they are harmless: proxroll resume`,
     kernelErrors: kernelLog.kernelErrors,
   });
 }
