@@ -9,5 +9,5 @@ do:
     says: '<4>Oops: general protection fault, probably for non-canonical address 0xdead000000000122: 0000 [#1] SMP NOPTI'
 expect:
   run: paused
-  pause: node.kernel-error
+  pause: rejoin.kernel-error
   nodes: { pve2: { reboots: 0 } }
