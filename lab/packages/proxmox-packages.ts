@@ -140,6 +140,7 @@ export function listProxmoxPackages(suite: Suite, release: ReleaseName): readonl
         ['/usr/bin/pvesh', client],
         ['/usr/bin/pvesr', client],
         ['/usr/sbin/pvesm', client],
+        ['/usr/bin/vzdump', client],
       ],
       // As in the real package, the daemons reload while the tasks that they started keep running.
       configure: 'sleep 1\nsystemctl try-reload-or-restart pvedaemon pveproxy pvestatd pvescheduler',
