@@ -31,7 +31,7 @@ const buildContainer = (name: string): GuestSpec => ({ on: 'pve1', name, kind: '
 const guests = {
   [failing]: buildContainer('wiki'),
   [vendor]: buildContainer('charts'),
-  [healthy]: { ...buildContainer('notes'), backup: 'none', config: { mp0: '/srv/notes,mp=/notes' } },
+  [healthy]: { ...buildContainer('notes'), backup: 'none', backupMs: 1_000, config: { mp0: '/srv/notes,mp=/notes' } },
 } as const;
 const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup' } };
 const patch = {
