@@ -265,7 +265,8 @@
 #on_repository_change: pause
 
 # Packages that an upgrade may remove, such as `libfoo*`. Any other removal stops the run, except for old
-# kernels. Packages that a node needs are never removed, even if they are listed here.
+# kernels and for a library whose successor the same upgrade installs, such as `libzfs6linux` with
+# `libzfs7linux`. Packages that a node needs are never removed, even if they are listed here.
 # (list of texts)
 #allow_removals: []
 
