@@ -76,7 +76,7 @@ export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: num
     });
   }
   const { status, refreshedAtMs, guestListError } = inventory.value;
-  const problems = omitRepeatedProblems(inventory.value.problems).filter(isWatched);
+  const problems = omitRepeatedProblems(inventory.value.problems);
   const tone = isIncompleteByDesign(inventory.value) ? 'neutral' : tonesByStatus[status];
   const heading = renderHeading({
     tone: problems.length === 0 || tone === 'bad' ? tone : 'warn',
