@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GiB, type GuestSpec } from '../../sim/world/spec.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { enforceBrokenGuestInvariant } from '../engine/records/broken-guest-invariant.ts';
 
 const pending = [
   { name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' },
@@ -20,6 +21,7 @@ const withApproval = (schedule: string) => schedule.replace(' }', ', timer: appr
 async function createProgram(...schedules: readonly string[]): Promise<SimulatedProgram> {
   const world = { nodes: { pve1: { pending } }, guests: { 110: createGuest('wiki'), 120: createGuest('shop') } };
   const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: formatConfig(...schedules) });
+  enforceBrokenGuestInvariant(program);
   program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   return program;
 }

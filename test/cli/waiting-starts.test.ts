@@ -8,6 +8,7 @@ import { SimulatedProgram } from './simulated-program.ts';
 import { answering } from '../web/page-fixture.ts';
 import { getPageText } from '../web/page-text.ts';
 import { readWebUiStoredData } from '../../src/web/page-data.ts';
+import { enforceBrokenGuestInvariant } from '../engine/records/broken-guest-invariant.ts';
 
 const nano = { name: 'nano', from: '1', to: '2' };
 const wiki: GuestSpec = { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { pending: [nano] } };
@@ -23,6 +24,7 @@ async function createSite(settings: string, world: WorldSpec = { nodes: { pve1: 
     config,
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
   });
+  enforceBrokenGuestInvariant(program);
   program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   const { clock, disk } = program;
   const messages: NotificationMessage[] = [];

@@ -3,6 +3,7 @@ import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
+import { enforceBrokenGuestInvariant } from './broken-guest-invariant.ts';
 
 export const securityFix = { name: 'libexpat1', from: '2.7.1-2', to: '2.7.1-2+deb13u1', origin: 'Debian-Security:13/stable-security' };
 
@@ -15,6 +16,7 @@ export class NightlySite {
   #day = 1;
 
   private constructor(readonly program: SimulatedProgram) {
+    enforceBrokenGuestInvariant(program);
     program.onTold = (_receiver, message) => void this.messages.push(message);
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
+import { enforceBrokenGuestInvariant } from '../records/broken-guest-invariant.ts';
 
 test('guests are patched while a run waits for its window with a node in HA maintenance', async () => {
   const guests = {
@@ -17,6 +18,7 @@ schedules:
   monthly: { schedule: first sunday 04:00, windows: sun 04:00-08:00, stages: nodes }`,
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
   });
+  enforceBrokenGuestInvariant(program);
   const { world, clock } = program;
   const type = async (command: string): Promise<number> => {
     const { exit } = await program.calls(command.split(' '));

@@ -26,7 +26,8 @@ for (const setting of ['snapshot: keep', 'backup: usb'])
     const site = await FailingSite.create([{ updateCommand: { exitCode: 1 } }], `${setting}, update: update-app`, ['app=4']);
     for (const name of ['one', 'two', 'app', 'three']) await install(site, name);
     assert.deepEqual(listCopies(site), [7, 9]);
-    assert.deepEqual(listDays(await site.print('status')), [7, 9]);
+    assert.deepEqual(listDays(await site.print('status')), [7]);
+    assert.deepEqual(listDays(await site.print('changes')), [7, 9]);
   });
 
 test('holds the backup from before damage that follows a repair, also when the record is rebuilt', async () => {
