@@ -133,7 +133,7 @@ export function buildMetrics(
     item.restartDue === undefined ? item : { ...item, restartLeft: item.restartDue && isRestartLeft(item, forecast) },
   );
   const names = cluster === undefined ? Object.keys(history.nodes) : cluster.nodes.map(({ name }) => name);
-  const run = lastRun && buildRunMetrics(lastRun, isRunActive && history.failedRun !== lastRun.run);
+  const run = lastRun && buildRunMetrics(lastRun, isRunActive);
   const current = records?.filter(({ title, isGone }) => isGone !== true && !removed.includes(title));
   const dated = (current ?? []).flatMap(({ title: machine, patchDates }) => {
     if (patchDates === undefined) return [];

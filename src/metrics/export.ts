@@ -94,6 +94,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
   /** The machines that the run has left without inspecting them again. */
   let uninspected: readonly string[] = [];
   let records: readonly MachineRecord[] | undefined;
+  /** The run that an error has ended in this process. */
+  let failedRun: string | undefined;
   let isPollingApt = false;
   let queue: Promise<void> = Promise.resolve();
 
@@ -103,10 +105,10 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
       .then(async () => {
         const before = await readMetricsHistory(store);
         const after = addSchedulesToMetricsHistory(await update(before), runtime.config, clock.now());
-        if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
+        if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after).catch(onTrouble);
         records = addEndedTurns(records ?? (await readMachineRecords(store)), lastRun);
         const removed = listRemovedMachines(records, runtime, clusterState);
-        const common = { version: runtime.version, web: runtime.config.web_address, machines, records, removed, isExecuting: true };
+        const common = { version: runtime.version, web: runtime.config.web_address, machines, records, removed, isExecuting: failedRun === undefined || failedRun !== lastRun?.run };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
         schedules ??= await readScheduleMetrics(runtime, true, lastRun);
         const metrics = {
@@ -180,8 +182,8 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
     onOrphanedDrain: () => undefined,
     onKilled: () => undefined,
     onError: () => {
-      const run = lastRun?.run;
-      if (run !== undefined) enqueueUpdate((history) => ({ ...history, failedRun: run }));
+      failedRun = lastRun?.run;
+      if (failedRun !== undefined) enqueueUpdate((history) => history);
     },
     waitForPending: () => Promise.resolve(),
     flush: async (isUrgent) => {

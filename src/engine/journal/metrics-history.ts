@@ -26,7 +26,6 @@ const historySchema = z.object({
   refusedAtMs: z.number().optional(),
   /** When each schedule was first seen, so that one which never runs becomes stale too. */
   schedulesSinceMs: z.record(z.string(), z.number()).optional(),
-  failedRun: z.string().optional(),
   nodes: z.record(z.string(), nodeHistorySchema).default({}),
   /** Releases up to 0.7.0 wrote this. It is only read to migrate the machine records. */
   machines: z.record(z.string(), patchDatesSchema.loose()).optional(),
