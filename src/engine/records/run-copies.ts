@@ -93,7 +93,9 @@ export function releaseCopies(record: MachineRecord, state: RunState): MachineRe
     // Unlike a backup, a snapshot grows and keeps its guest from moving.
     ...markObsolete(
       ({ backup, name, run }) =>
-        backup === undefined && name !== beforeRestart && (run === state.run || listUnpassedTurns(record).length === 0),
+        backup === undefined &&
+        name !== beforeRestart &&
+        (run === state.run || name === copyBeforeRestart || (hasUpgraded && listUnpassedTurns(record).length === 0)),
     ),
     copyBeforeRestart: beforeRestart,
     unverified: record.unverified && (hasUpgraded ? listUnpassedTurns(record) : record.unverified),

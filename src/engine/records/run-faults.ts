@@ -139,7 +139,7 @@ function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy
     ...unhealthy.flatMap(({ subject, problem }) => (subject === title ? problem : [])),
     ...([...nodesDone, ...unfinished].find(({ node }) => node === title)?.left ?? []),
   ];
-  return notes.length === 0 ? ['the run ended before it was verified'] : notes;
+  return notes.length === 0 ? ['the run ended before it was verified'] : [...new Set(notes)];
 }
 
 /** In `advised`, the record's copies have the notes that are about them. */
@@ -149,9 +149,10 @@ function describeTurn(
   record: MachineRecord,
   state: RunState,
 ): { readonly fault: Omit<UnfinishedWork, 'work' | 'result'>; readonly advised: MachineRecord } {
+  const retry = `proxroll ${formatCommandWithScope('run', state)}`;
   const { copies, ...texts } = divideNotes(
     notes,
-    remedy ?? `fix that, then: proxroll ${formatCommandWithScope('run', state)}`,
+    remedy ?? `fix that, then: ${retry}`,
     record.copies,
     state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
   );
