@@ -108,7 +108,14 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after).catch(onTrouble);
         records = addEndedTurns(records ?? (await readMachineRecords(store)), lastRun);
         const removed = listRemovedMachines(records, runtime, clusterState);
-        const common = { version: runtime.version, web: runtime.config.web_address, machines, records, removed, isExecuting: failedRun === undefined || failedRun !== lastRun?.run };
+        const common = {
+          version: runtime.version,
+          web: runtime.config.web_address,
+          machines,
+          records,
+          removed,
+          isExecuting: failedRun === undefined || failedRun !== lastRun?.run,
+        };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
         schedules ??= await readScheduleMetrics(runtime, true, lastRun);
         const metrics = {

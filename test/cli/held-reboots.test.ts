@@ -43,7 +43,10 @@ test('leaves the node out of a reboot-only run that does not name it', async () 
   const { show, listReboots } = await createProgram(pinned, { pve2: {} });
   await show('run --reboot-only --yes');
   assert.deepEqual(listReboots(), ['pve3', 'pve1']);
-  assert.match(await show('status'), /pve2 a reboot is due \(a reboot was requested\) but nodes\.pve2\.reboot is set to never/);
+  assert.match(
+    await show('status'),
+    /pve2: not patched, since \S+ \S+ seen: a reboot is due \(a reboot was requested\) but nodes\.pve2\.reboot is set to never/,
+  );
 });
 
 for (const name of ['--node pve1', 'pve1'])

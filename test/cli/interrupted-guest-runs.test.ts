@@ -120,7 +120,7 @@ test('a cancelled run has failed if it leaves a guest that the HA manager cannot
   const { exit, out } = await program.calls(['status']);
   assert.match(out, /cancelled/);
   assert.equal(exit, 6);
-  assert.match(out, /ct 111 \(app\): the HA manager has stopped trying to start it/);
+  assert.match(out, /ct 111 \(app\): needs repair.*\n +seen: the HA manager has stopped trying to start it/);
 });
 
 test('a run that is over before the command first sees it still prints its outcome', async () => {

@@ -49,7 +49,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     (text) => [text],
   ),
   ...same(
-    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest wasCommandRefusedByLock stripErrorPrefix',
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport lacksSnapshotSpace isSnapshotNeededByReplication wasDeletionRefusedForNow hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest wasCommandRefusedByLock stripErrorPrefix',
     (text) => [text],
   ),
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),

@@ -143,18 +143,13 @@ test('exports a required reboot of another machine that is skipped or has no tim
   assert.deepEqual([await left(true), await left(false)], [['110'], ['110', '111']]);
 });
 
-const carriers: readonly [carried: boolean, failedRun: string | undefined, result: string][] = [
-  [true, undefined, 'running'],
-  [false, undefined, 'failed'],
-  [true, '20261122-0400-3fa9', 'failed'],
+const carriers: readonly [carried: boolean, result: string][] = [
+  [true, 'running'],
+  [false, 'failed'],
 ];
-for (const [carried, failedRun, result] of carriers)
-  test(`a run under way that is ${carried ? '' : 'not '}carried${failedRun === undefined ? '' : ' and has failed'} must be ${result}`, () => {
-    const remembered = { ...empty, ...(failedRun === undefined ? {} : { failedRun }) };
-    assert.equal(
-      buildMetrics(remembered, { version: '1', lastRun: toRunState(untilReboot), isExecuting: carried }).lastRun?.result,
-      result,
-    );
+for (const [carried, result] of carriers)
+  test(`a run under way that is ${carried ? '' : 'not '}carried must be ${result}`, () => {
+    assert.equal(buildMetrics(empty, { version: '1', lastRun: toRunState(untilReboot), isExecuting: carried }).lastRun?.result, result);
   });
 
 test('exports the pending updates of each node, and none for an unreachable node', async () => {

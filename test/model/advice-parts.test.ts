@@ -93,6 +93,7 @@ test('loses nothing but punctuation from any text', () =>
     fc.property(fc.array(fc.oneof(trickyWord, fc.constantFrom('rm', 'qm start', '(', ')', '"', "'", 'by running:'))), (words) => {
       const text = words.join(' ');
       const withoutPunctuation = (all: string) => all.replaceAll(/[\s"`();,.:]/g, '');
-      assert.equal(withoutPunctuation(wrapAdvice('', text, 20).join('')), withoutPunctuation(text));
+      const separators = /thenthiscannotbeundone|oncethathassucceeded/g;
+      assert.equal(withoutPunctuation(wrapAdvice('', text, 20).join('')).replaceAll(separators, ''), withoutPunctuation(text));
     }),
   ));

@@ -151,6 +151,7 @@ const calendarFiles: readonly string[] = [
   'src/stages/certificates/steps/issue.ts',
   'src/stages/machines/served-storages.ts',
   'src/stages/machines/steps/wait-until-idle.ts',
+  'src/stages/os-patching/copies/own-snapshots.ts',
   'src/stages/pve/discovery/backup-servers.ts',
   'src/stages/pve/migration/replica-sync.ts',
   'src/stages/unifi/device-ssh.ts',

@@ -76,11 +76,11 @@ test('crashes before the baseline do not count', async () => {
   assert.deepEqual((await readAfter([reboot], [crash, crash])).findings, { unexplained: [] });
 });
 
-test('reads no journal without a reboot, and those of other nodes only after a crash', async () => {
+test('reads no journal without a reboot, and the previous boot and the other nodes only after a crash', async () => {
   const results = await Promise.all([[softReboot], [reboot], [crash]].map((events) => readAfter(events)));
   assert.deepEqual(
     results.map(({ calls }) => calls),
-    [0, 1, 3],
+    [0, 1, 4],
   );
 });
 
