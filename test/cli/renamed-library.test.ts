@@ -44,3 +44,8 @@ for (const lost of ['sanoid', 'proxmox-ve'])
     const program = await createSite(lost);
     assert.deepEqual([await program.runs(), listLibraries(program)], [3, ['libzfs6linux', 'libzfs6linux']]);
   });
+
+test('a rehearsal installs the successor too', async () => {
+  const { out } = await (await createSite()).calls(['rehearse']);
+  assert.match(out.replaceAll(/\s+/g, ' '), /pve1: done, 2 packages.*ct 110 \(files\): done, 2 packages/);
+});

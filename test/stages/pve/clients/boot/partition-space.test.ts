@@ -33,3 +33,9 @@ for (const [what, node, config, isBlocked] of situations)
     const { out } = await (await SimulatedProgram.make({ world, ownNode: 'pve1', config })).calls(['check']);
     assert.equal(/boot partition 1A2B-3C4D of pve1 has too little space/.test(out), isBlocked, out);
   });
+
+test('a rehearsal meets the full partition too', async () => {
+  const world = { nodes: { pve1: { esps: ['1A2B-3C4D'], newKernel, espFreeMib: 120, kernelMib: 130 } }, guests: {} };
+  const { out } = await (await SimulatedProgram.make({ world, ownNode: 'pve1', config: '' })).calls(['rehearse']);
+  assert.match(out.replaceAll(/\s+/g, ' '), /120 MiB free; 143 MiB required/);
+});
