@@ -157,19 +157,9 @@ export function buildMetrics(
       refusedAtMs,
       lostDrain: cluster && findOrphanedDrain(cluster, lastRun),
     }),
-    ...(run === undefined
-      ? {}
-      : {
-          lastRun: {
-            ...run,
-            machines: run.machines.filter(
-              ({ name }) =>
-                current === undefined ||
-                current.some(({ title }) => title === name) ||
-                (!removed.includes(name) && parseGuestTitle(name) === undefined),
-            ),
-          },
-        }),
+    ...(run && {
+      lastRun: { ...run, machines: run.machines.filter(({ name }) => !removed.includes(name) && !isDestroyed(name, cluster)) },
+    }),
     machines: [
       ...dated.map((item) => ({ ...item, ...conditions.find(({ machine }) => machine === item.machine) })),
       ...conditions.filter(({ machine }) => !removed.includes(machine) && dated.every((item) => item.machine !== machine)),
@@ -183,6 +173,11 @@ export function buildMetrics(
       return { ...metrics, ...omitUndefined({ ...stored, rebootLeft }) };
     }),
   };
+}
+
+function isDestroyed(title: string, cluster: ClusterState | undefined): boolean {
+  const guest = parseGuestTitle(title);
+  return guest !== undefined && cluster?.guests.known === true && cluster.guests.value.every(({ vmid }) => vmid !== guest.vmid);
 }
 
 function findOrphanedDrain({ lock, ownNode }: ClusterState, lastRun: RunState | undefined): ClusterMetrics['lostDrain'] {
