@@ -24,7 +24,7 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
   test('serves a varied inventory on the loopback address without a login', async () => {
     assert.match(demo.url, /^http:\/\/127\.0\.0\.1:\d+$/);
     const text = getPageText((await send('GET', '/', { host: 'localhost:1234' })).body);
-    for (const status of ['Out of support', 'Security updates', 'Unknown', 'Restart needed', 'Updates', 'Up to date', 'Not enrolled'])
+    for (const status of ['Out of support', 'Security updates', 'Not patched', 'Restart needed', 'Updates', 'Up to date', 'Not enrolled'])
       assert.match(text, new RegExp(`(node|on pve\\d|external machine) ${status} `));
   });
 
