@@ -25,10 +25,10 @@ export async function printRemainingCopies(session: CliSession, actions: CliActi
 function listSnapshotRemovals(record: MachineRecord): readonly string[] {
   const { guest, isGone, copies = [] } = record;
   if (guest === undefined || isGone === true) return [];
-  return copies.flatMap(({ name, backup, state }) =>
+  return copies.flatMap(({ name, backup, state, isReleased }) =>
     name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : `${describeGuest(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
+      : `${isReleased === true ? record.title : describeGuest(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
   );
 }
 

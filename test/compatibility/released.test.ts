@@ -73,7 +73,7 @@ for (const release of readdirSync(folder)) {
       return { exit, out };
     };
     const [, paused = ''] = [...new Set(stored.flatMap(([path]) => /^runs\/([^/]+)/.exec(path)?.[1] ?? []))];
-    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: paused since`));
+    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: paused since`, 'm'));
     assert.match((await outputOf('report')).out, /Your action is needed/);
     assert.match((await outputOf('history')).out, /finished .*\n.*paused \[rejoin\.kernel-error\]/);
     assert.match((await outputOf('history', 'verify')).out, /^\S+ {2}intact\n\S+ {2}intact\n$/);
@@ -93,7 +93,7 @@ for (const release of readdirSync(folder)) {
       await service.calls(['resume', '--accept', 'pve4/failed-kernel/6.17.4-2-pve']);
       assert.equal(await service.ends(), Exit.ok);
     }
-    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`));
+    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`, 'm'));
   });
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))

@@ -105,6 +105,7 @@ function updateRecheck(record: MachineRecord, state: RunState): MachineRecord {
   const { title, lastTurn, recheck } = record;
   if (lastTurn?.run !== state.run || (lastTurn.result !== 'verified' && lastTurn.result !== 'work-left')) return record;
   const hasBaseline = listTurnSteps(title, state).some(({ id }) => getStepRecoveryData(state, id)?.['workloads'] !== undefined);
-  if (!hasBaseline || (recheck !== undefined && lastTurn.atMs - recheck.atMs < maxRecheckDelayMs)) return record;
+  if (!hasBaseline || recheck?.holdsCopy === true || (recheck !== undefined && lastTurn.atMs - recheck.atMs < maxRecheckDelayMs))
+    return record;
   return { ...record, recheck: { run: state.run, title, atMs: lastTurn.atMs, copies: listCopiesBeforeTurn(record, state) } };
 }

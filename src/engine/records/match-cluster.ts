@@ -4,6 +4,7 @@ import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { isRemainingBackup } from '../../model/records/guest-copy.ts';
 import { getGuestFingerprint, isSameGuest, type GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 
 /** Every guest gets a record, so that its fingerprint is known before a run changes it. */
 export function matchRecordsToCluster(
@@ -45,6 +46,17 @@ export function matchRecordsToGuests(records: readonly MachineRecord[], guests: 
 function listDamageOfNamesake({ macs: _macs, ...guest }: GuestFingerprint, records: readonly MachineRecord[]): MachineRecord['unverified'] {
   const namesake = records.find((record) => record.isGone !== true && record.guest !== undefined && isSameGuest(record.guest, guest));
   return namesake && listUnpassedTurns(namesake);
+}
+
+/** Keeps the advice from offering a snapshot that the administrator has deleted. */
+export function forgetDeletedSnapshots(record: MachineRecord, { guests, takenAtMs }: ClusterState): MachineRecord {
+  const config = record.copies && valueOrDefault(guests, []).find(({ vmid }) => vmid === record.guest?.vmid)?.config;
+  if (config?.known !== true) return record;
+  const listed = new Set<string | undefined>(config.value.snapshots);
+  return {
+    ...record,
+    copies: record.copies?.filter(({ backup, name, atMs }) => backup !== undefined || atMs > takenAtMs || listed.has(name)),
+  };
 }
 
 export function retireRecord(record: MachineRecord): readonly MachineRecord[] {

@@ -11,6 +11,8 @@ import { listUnpassedTurns } from '../../model/records/machine-record.ts';
  */
 export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: ClusterState, retention: RunRetention): Promise<void> {
   if (!(await updateMachineRecords(ports, (records) => records, cluster))) return;
-  const needed = (await readMachineRecords(ports.store)).flatMap((record) => listUnpassedTurns(record).map(({ run }) => run));
+  const needed = (await readMachineRecords(ports.store)).flatMap((record) =>
+    [...listUnpassedTurns(record), ...(record.recheck?.holdsCopy === true ? [record.recheck] : [])].map(({ run }) => run),
+  );
   await deleteOldRuns(ports.store, retention, needed);
 }

@@ -1,4 +1,4 @@
-/** Checks each machine once more at the first refresh after its update. What has failed since opens a problem, and nothing is rolled back. */
+/** Checks each machine once more at the first refresh after its update or repair. What has failed since opens a problem, and nothing is rolled back. */
 import { readRun } from '../../engine/journal/stored-runs.ts';
 import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
@@ -17,7 +17,7 @@ import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 type Recheck = NonNullable<MachineRecord['recheck']>;
 
 /** A refresh that comes sooner after the update does not use the check up. */
-const minAgeMs = 60 * 60_000;
+export const minRecheckAgeMs = 60 * 60_000;
 /** After this long, a failure says nothing about the update any more. */
 const maxAgeMs = 7 * 24 * 60 * 60_000;
 const maxConcurrentChecks = 4;
@@ -40,12 +40,13 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
   for (const damage of found.values()) if (damage !== undefined) await storeLateDamage(runtime.ports.store, damage);
   const update = (record: MachineRecord): MachineRecord => {
     const { recheck, ...checked } = record;
-    if (recheck === undefined || !found.has(getKey(recheck))) return record;
+    if (recheck === undefined) return record;
+    if (!found.has(getKey(recheck))) return { ...record, recheck: { ...recheck, holdsCopy: true } };
     const damage = found.get(getKey(recheck));
     if (damage !== undefined) return addLateDamage(record, damage);
-    return nowMs - (record.lastTurn?.atMs ?? 0) < minAgeMs ? record : checked;
+    return nowMs - Math.max(recheck.atMs, record.lastTurn?.atMs ?? 0) < minRecheckAgeMs ? record : checked;
   };
-  if (found.size > 0) await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
+  await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
 }
 
 /** Returns `undefined` if the machine cannot be checked now. */
@@ -56,6 +57,7 @@ async function inspect(
   runtime: Runtime,
 ): Promise<readonly string[] | undefined> {
   const target = listInventoryTargets(cluster, runtime.config).find(({ row }) => row.title === machine);
+  if (target?.kind === 'node') return [];
   if (target?.kind !== 'machine' || !target.row.enrolled) return undefined;
   const stored = await readRun(runtime.ports.store, run);
   const [step] = stored.readable ? listTurnSteps(title, stored.state) : [];
@@ -71,5 +73,5 @@ function toLateDamage({ run, title, copies }: Recheck, failures: readonly string
     { text: 'check the log on the machine', command: 'journalctl -b -e' },
     { text: 'to see what was installed', command: `proxroll report ${run}` },
   ];
-  return failures.length === 0 ? undefined : { run, title, copies, cause, advice, sinceMs, verdict: 'broken' };
+  return failures.length === 0 ? undefined : { run, title, copies, cause, advice, sinceMs, verdict: 'broken', isLate: true };
 }

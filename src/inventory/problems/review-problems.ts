@@ -22,6 +22,8 @@ import { judgeTurn } from '../../engine/records/turn-result.ts';
 import { findDoubt } from '../../engine/machines/remaining-work.ts';
 import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { endObsoleteWork } from './obsolete-work.ts';
+import { minRecheckAgeMs } from './late-failures.ts';
+import { forgetDeletedSnapshots } from '../../engine/records/match-cluster.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -34,10 +36,17 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   const getKey = ({ run, title, verdict }: UnverifiedTurn): string => `${run}/${title}/${verdict}`;
   for (const record of await readMachineRecords(runtime.ports.store, cluster))
     for (const turn of listUnpassedTurns(record)) reviews.set(getKey(turn), await reviewTurn(record, turn, cluster, runtime));
-  const update = (record: MachineRecord): MachineRecord => ({
-    ...(inventory === undefined ? record : endObsoleteWork(record, inventory, cluster, runtime)),
-    unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
-  });
+  const update = (record: MachineRecord): MachineRecord => {
+    // A service that was merely restarted passes too, so the next refresh must confirm a repair.
+    const repaired = record.unverified?.find((turn) => turn.verdict === 'broken' && reviews.get(getKey(turn))?.verdict === 'passed');
+    return {
+      ...forgetDeletedSnapshots(inventory === undefined ? record : endObsoleteWork(record, inventory, cluster, runtime), cluster),
+      unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
+      ...(repaired && {
+        recheck: { run: repaired.run, title: repaired.title, copies: repaired.copies, atMs: cluster.takenAtMs, holdsCopy: true },
+      }),
+    };
+  };
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
 }
 
@@ -46,7 +55,9 @@ async function reviewTurn(record: MachineRecord, turn: UnverifiedTurn, cluster: 
   const result = await runOrReturnSkipReason(record.title, runtime, () => inspectDamage(record, turn, cluster, runtime));
   if (result === undefined) return { ...turn, isUnwatched: true, evidence: undefined };
   const { regressions, removedByRun = turn.removedByRun }: DamageInspection = 'why' in result ? { regressions: [result.why] } : result;
-  if (regressions.length === 0) return { ...turn, verdict: 'passed' };
+  // Damage that is slow to show is hidden for a while by any turn that restarts its service.
+  const isTooEarly = turn.isLate === true && Math.abs(cluster.takenAtMs - (record.lastTurn?.atMs ?? 0)) < minRecheckAgeMs;
+  if (regressions.length === 0) return isTooEarly && record.lastTurn?.run !== turn.run ? turn : { ...turn, verdict: 'passed' };
   const text = [...new Set(regressions)].join('; ');
   const evidence = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
   return { ...turn, verdict: turn.verdict === 'unknown' ? 'broken' : turn.verdict, isUnwatched: false, removedByRun, evidence };

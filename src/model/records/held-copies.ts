@@ -7,7 +7,7 @@ import type { UnverifiedTurn } from './turn-facts.ts';
  * The copy from before the first damage stays until the guest passes that turn's baseline, and so does the one from before the first doubt.
  * A guest that works keeps the copy from before its first failed update, or else that of a repaired one until its next upgrade.
  */
-export function listHeldCopies({ copies = [], unverified = [], unfinished = [] }: MachineRecord): readonly GuestCopy[] {
+export function listHeldCopies({ copies = [], unverified = [], unfinished = [], recheck }: MachineRecord): readonly GuestCopy[] {
   const listCopiesBefore = (turn: Pick<UnverifiedTurn, 'copies'>): readonly GuestCopy[] => {
     const existing = turn.copies.flatMap((name) => copies.find((copy) => copy.name === name) ?? []);
     // The administrator's retention may prune their backup at any time, so the last of our own stays beside it.
@@ -18,6 +18,11 @@ export function listHeldCopies({ copies = [], unverified = [], unfinished = [] }
   const [broken, doubtful, unknown, passed] = ['broken', 'doubtful', 'unknown', 'passed'].map((wanted) =>
     findFirst(unverified.filter(({ verdict }) => verdict === wanted)),
   );
-  const held = [broken ?? doubtful ?? findFirst([...unfinished].sort((a, b) => a.sinceMs - b.sinceMs)) ?? passed, doubtful, unknown].flat();
+  const unproven = recheck?.holdsCopy === true ? findFirst([recheck]) : undefined;
+  const held = [
+    broken ?? doubtful ?? unproven ?? findFirst([...unfinished].sort((a, b) => a.sinceMs - b.sinceMs)) ?? passed,
+    doubtful,
+    unknown,
+  ].flat();
   return copies.filter((copy) => held.includes(copy));
 }

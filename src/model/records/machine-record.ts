@@ -47,8 +47,11 @@ export const machineRecordSchema = z.object({
   isGone: z.literal(true).optional(),
   /** The last turn that was not skipped. */
   lastTurn: z.object({ run: z.string(), atMs: z.number(), result: z.enum(turnResults) }).optional(),
-  /** The verified turn whose services the next refresh checks once more. */
-  recheck: unverifiedTurnSchema.pick({ run: true, title: true, copies: true }).extend({ atMs: z.number() }).optional(),
+  /** The turn whose services the next refresh checks once more. Its copy waits for that after a repair, or once a refresh has missed it. */
+  recheck: unverifiedTurnSchema
+    .pick({ run: true, title: true, copies: true })
+    .extend({ atMs: z.number(), holdsCopy: z.literal(true).optional() })
+    .optional(),
   /** It is missing for a node. */
   patchDates: patchDatesSchema.optional(),
   /** The unfinished runs whose turn the record already includes, each with the number of its copy checks at that time. */

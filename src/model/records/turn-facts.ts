@@ -22,6 +22,8 @@ export const unverifiedTurnSchema = turnFaultSchema.extend({
   verdict: z.enum(['unknown', 'broken', 'doubtful', 'passed']),
   /** True if the journal was damaged before it showed how the turn ended. */
   isLost: z.literal(true).optional(),
+  /** True if the damage showed only after the verification. */
+  isLate: z.literal(true).optional(),
   evidence: z.string().optional(),
   removedByRun: z.array(z.string()).readonly().optional(),
 });

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { publishPackages } from '../../../sim/packages/apt.ts';
 import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { app, FailingSite, fix } from '../../stages/lasting-failures/site.ts';
+import { startCrashLoop } from '../../../sim/faults/crashing-service.ts';
 
 async function refresh({ program }: FailingSite): Promise<string> {
   await program.clock.pass(2 * 3_600_000);
@@ -71,4 +72,34 @@ test('damage that only a refresh has seen outlasts the loss of the records', asy
   site.program.disk.files.set('inventory/machines.json', '{');
   assert.deepEqual(await install(site, 'two'), [2, 6]);
   assert.equal(await refresh(site), 'damage');
+});
+
+test('a repair that does not last opens the problem again, with its backup', async () => {
+  const site = await createAfterUpdate();
+  site.nightly.repair(110);
+  assert.equal(await refresh(site), '');
+  assert.deepEqual(await install(site, 'one'), [2, 4]);
+  site.nightly.setUnits(110, [], ['web.service']);
+  assert.equal(await refresh(site), 'damage');
+  site.nightly.repair(110);
+  assert.deepEqual([await refresh(site), await refresh(site), await install(site, 'two')], ['', '', [6]]);
+});
+
+test('the restart for a later update does not repair a slow crash loop', async () => {
+  const site = await FailingSite.create([{ pending: [fix] }], 'backup: usb');
+  startCrashLoop(site.program.world, site.getSystem(110), { name: 'web.service', package: 'libexpat1', upMs: 600_000 });
+  await site.passNights(1);
+  assert.equal(await refresh(site), 'damage');
+  await install(site, 'libc6');
+  assert.deepEqual([await refresh(site), await install(site, 'one')], ['damage', [2, 6]]);
+  assert.doesNotMatch(JSON.stringify(site.nightly.messages), /resolved/);
+});
+
+test('a guest that misses its check after an update keeps that backup until it has had one', async () => {
+  const site = await createAfterUpdate('backup: usb', []);
+  const guest = site.program.world.guest(110);
+  guest.status = 'stopped';
+  await refresh(site);
+  guest.status = 'running';
+  assert.deepEqual([await install(site, 'one'), await refresh(site), await install(site, 'two')], [[2, 4], '', [6]]);
 });

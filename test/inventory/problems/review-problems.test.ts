@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../src/config/schema.ts';
-import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
+import { readMachineRecords, readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { reviewOpenProblems } from '../../../src/inventory/problems/review-problems.ts';
 import { collectInventory } from '../../../src/inventory/refresh.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
@@ -11,6 +11,7 @@ import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
 import { firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
+import { addBackup, addSnapshot, storeCopies } from '../../stages/os-patching/copies/recorded-copies.ts';
 
 interface Review {
   readonly change?: (guest: GuestWithBaseline) => unknown;
@@ -75,7 +76,11 @@ const reviews: readonly (readonly [what: string, review: Review, expected: RegEx
     /^damage, (?!unconfirmed)/,
   ],
   ['is stopped', { change: ({ guest }) => (guest.status = 'stopped') }, /^damage, it is not running$/],
-  ['has become a template', { change: ({ guest }) => Object.assign(guest, { template: true, status: 'stopped' }).set('template', '1') }, /^none/],
+  [
+    'has become a template',
+    { change: ({ guest }) => Object.assign(guest, { template: true, status: 'stopped' }).set('template', '1') },
+    /^none/,
+  ],
   ['is excluded', { is: 'excluded' }, /^damage, unconfirmed, unwatched$/],
   ['is missing from an unreadable list', { is: 'unlisted' }, /^damage, unconfirmed$/],
   ['has lost a service right after the run', { ...remove, afterMinutes: 2 }, /^damage, service/],
@@ -117,3 +122,13 @@ const reviews: readonly (readonly [what: string, review: Review, expected: RegEx
 ];
 for (const [what, one, expected] of reviews)
   test(`reviews a damaged machine that ${what}`, async () => assert.match(await review(one), expected));
+
+test('forgets a snapshot that the administrator has deleted', async () => {
+  const { turn, harness, guest } = await createGuestWithBaseline();
+  const copies = [addSnapshot(turn, 1), addSnapshot(turn, 2, { atMs: 9e12 }), addSnapshot(turn, 3), addBackup(turn, 4)];
+  await storeCopies(turn, copies);
+  guest.snapshots = guest.snapshots.slice(2);
+  guest.applyPendingConfig();
+  await harness.drive(reviewOpenProblems(harness.runtime, await harness.drive(harness.context.refreshClusterState())));
+  assert.deepEqual((await readMachineRecords(harness.runtime.ports.store))[0]?.copies, copies.slice(1));
+});

@@ -32,3 +32,9 @@ for (const [what, unverified, unfinished, expected] of [
         .join(' '),
       expected,
     ));
+
+test('a pending check holds its copy only if it says so', () => {
+  const recheck = { run: '', title: '', atMs: 0, copies: ['a'] };
+  assert.deepEqual(listHeldCopies({ title: '', copies, recheck }), []);
+  assert.deepEqual(listHeldCopies({ title: '', copies, recheck: { ...recheck, holdsCopy: true } }), copies.slice(0, 1));
+});
