@@ -121,8 +121,8 @@ export const workingCluster = {
       'new-kernel': '6.17.4-2-pve',
       'boot-id': '0b5e55ed-abcd-0002-8000-5c1e9a7f3d21',
       esps: ['ABCD-0001'],
-      espFreeMib: 600,
-      kernelMib: 90,
+      'esp-free-mib': 600,
+      'kernel-mib': 90,
     },
     pve3: {
       ...node(13),

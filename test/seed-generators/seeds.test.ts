@@ -29,10 +29,10 @@ test('names the bug that a seed finds and ends with a command that reproduces it
       drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
       reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
     }),
-    () => runSeed(7, runProxrollAgent),
+    () => runSeed(1, runProxrollAgent),
   );
   assert.match(formatSeedResult(result), /^ {2}WRONG invariant 2 \(no guest stops unless its policy allows it\): /m);
-  assert.ok(formatSeedResult(result).endsWith('  again: npm run seeds -- --only 7'));
+  assert.ok(formatSeedResult(result).endsWith('  again: npm run seeds -- --only 1'));
 });
 
 test('a seed saved as a scenario replays to the same log', async () => {

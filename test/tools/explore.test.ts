@@ -20,8 +20,8 @@ test('an exploration saves a failure as a scenario that shows it again', async (
       reboot: { ...real.reboot, run: ({ node }, _remembered, context) => scheduleUncheckedReboot(node, context) },
     }),
     async () => {
-      await exploreSeed(7, folder);
-      return runScenario(parseScenario(readFileSync(join(folder, 'seed-7.yaml'), 'utf8'), 'seed-7.yaml'), runProxrollAgent);
+      await exploreSeed(1, folder);
+      return runScenario(parseScenario(readFileSync(join(folder, 'seed-1.yaml'), 'utf8'), 'seed-1.yaml'), runProxrollAgent);
     },
   );
   assert.match(problems.join('\n'), /^invariant 2 /m);

@@ -269,7 +269,9 @@ test('a notice is no routine if it warns, or if its schedule asks for it', async
   assert.deepEqual(await site.announce(), info);
 });
 
-const unapproved = withSkip({ leftByApproval: [{ name: 'curl', from: '1', to: '2', origin: 'Debian', cause: 'not-approved', reason: '' }] });
+const unapproved = withSkip({
+  leftByApproval: [{ name: 'curl', from: '1', to: '2', origin: 'Debian', cause: 'not-approved', reason: '' }],
+});
 const repeatedNotices: readonly (readonly [string, (text: string) => Partial<UpcomingRun>, Partial<NotificationMessage>?])[] = [
   ['a blocker', (text) => ({ findings: [buildFinding('quorum', 'blocker', text), buildFinding(text, 'info')] })],
   ['a kernel series', (text) => ({ plan: emptyPlan, findings: [buildFinding('kernel-series', 'info', text), buildFinding(text, 'info')] })],

@@ -1,7 +1,7 @@
 /** Combines the readings of a node's kernel log into one list of messages. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import { findFaultyDevice, labelKernelMessages, type DeviceRoles } from '../../../model/cluster/device-labels.ts';
+import { findFaultyDevice, labelKernelMessages, type DeviceRoles } from '../clients/boot/device-labels.ts';
 import { isKernelFault } from '../../../model/cluster/kernel-faults.ts';
 import { listDistinctKernelErrors } from '../../../model/cluster/kernel-messages.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

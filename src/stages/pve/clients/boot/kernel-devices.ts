@@ -1,7 +1,7 @@
 /** Finds out what the devices in the kernel's messages are. Sources: sysfs, and the PCI class codes in `pci.ids`. */
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
-import type { DeviceRole, DeviceRoles } from '../../../../model/cluster/device-labels.ts';
+import type { DeviceRole, DeviceRoles } from './device-labels.ts';
 
 /** Only the log still knows a disk that has been unplugged, and only sysfs one from before the log's rotation. */
 export const deviceRolesScript = `grep -sH . /sys/bus/pci/devices/0000:*/class /sys/block/dm-*/dm/name

@@ -1,5 +1,5 @@
 /** Reads the kernel's errors, and the faults that it logs as warnings. Sources: `man journalctl` and `man dmesg`. */
-import { findFaultyDevice } from '../../../../model/cluster/device-labels.ts';
+import { findFaultyDevice } from './device-labels.ts';
 import { faultAtWarningPattern } from '../../../../model/cluster/kernel-faults.ts';
 import { maskKernelMessage } from '../../../../model/cluster/kernel-messages.ts';
 import { redactLikelySecrets } from '../../../../model/text/redact.ts';
