@@ -36,3 +36,9 @@ for (const [patch, expected] of [
     await harness.drive(journal.record({ type: 'run.finished', patched: [], left: [] }));
     assert.deepEqual(seen, ['run.began', expected, 'run.finished', false]);
   });
+
+test('orders a run after a plan that was saved while the clock was ahead', async () => {
+  const harness = await EngineHarness.create();
+  harness.disk.files.set('plans/9000000000000-abc.json', '{}');
+  assert.equal((await harness.drive(beginJournal(harness.runtime, beginning, () => undefined))).state.counter, 9000000000001);
+});

@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inspectPatchedMachine, listLateFailures, listNodeRegressions } from '../../../src/inventory/problems/inspect-damage.ts';
+import {
+  inspectPatchedMachine,
+  listLateFailures,
+  listNodeRegressions,
+  listProbeRegressions,
+} from '../../../src/inventory/problems/inspect-damage.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { EngineHarness } from '../../engine/harness.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
+import { startCrashLoop } from '../../../sim/faults/crashing-service.ts';
+import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/node-selectors.ts';
 
 for (const [what, facts, expected] of [
   ['works', {}, []],
@@ -32,6 +39,21 @@ const changes: readonly (readonly [
   ['is as before', () => undefined, /^$/, ''],
   ['has a stopped service', ({ stop }) => stop(), /^service web.service is not running$/, ''],
   ['has a failed service', ({ inside }) => inside.failedUnits.push('web.service'), /web.service has failed/, 'web.service has failed'],
+  [
+    'has a failed service that is new',
+    ({ inside }) => {
+      inside.enabledServices = [...inside.enabledServices, 'new.service'];
+      inside.failedUnits.push('new.service');
+    },
+    /new.service/,
+    '',
+  ],
+  [
+    'crashes now and then',
+    ({ harness, inside }) => startCrashLoop(harness.world, inside, { name: 'web.service', upMs: 8000, times: 1 }),
+    /keeps crashing/,
+    '',
+  ],
   ['has given up a service', ({ remove }) => remove(), /^$/, ''],
   [
     'cannot list its containers',
@@ -56,3 +78,83 @@ for (const [what, change, repair, late] of changes)
     assert.match((await harness.drive(inspectPatchedMachine(turn.step, [], harness.context))).regressions.join(), repair);
     assert.equal((await harness.drive(listLateFailures(turn.step, harness.context)))?.join(), late);
   });
+
+const oops = { kernelErrors: knownValue(['BUG: kernel NULL pointer dereference, address: 0']) };
+for (const [what, facts, wasVerifiedSince, expected] of [
+  ['a failed unit', { failedUnits: knownValue(['smartd.service']) }, true, /smartd/],
+  ['an oops', oops, false, /kernel/],
+  ['an oops from before a verified turn', oops, true, /^$/],
+  ['a harmless kernel message', { kernelErrors: knownValue(['Bluetooth: hci0: no firmware']) }, false, /^$/],
+] as const)
+  test(`compares a node that has ${what} with its baseline`, async () => {
+    const harness = await EngineHarness.create();
+    const cluster = harness.context.getClusterState();
+    const [, node] = cluster.nodes;
+    assert.ok(node?.host.answered);
+    const before = buildNodeHealthBaseline('pve2', cluster);
+    await harness.record(
+      { type: 'steps.planned', wave: 'before:pve3', steps: [] },
+      { type: 'steps.planned', wave: 'before:pve2', steps: [], before },
+    );
+    const host = { ...node.host, facts: { ...node.host.facts, ...facts } };
+    assert.match((await harness.drive(listNodeRegressions({ ...node, host }, wasVerifiedSince, harness.context))).join(), expected);
+  });
+
+for (const isAlone of [false, true])
+  test(`an unreadable HA state ${isAlone ? 'does not concern a single node' : 'keeps a node damaged'}`, async () => {
+    const harness = await EngineHarness.create(isAlone ? { world: { nodes: { pve1: {} } } } : {});
+    const cluster = { ...harness.context.getClusterState(), ha: unknownValue('no HA state') };
+    const found = listNodeRegressions(cluster.nodes[0] ?? assert.fail(), false, { ...harness.context, getClusterState: () => cluster });
+    assert.deepEqual(await harness.drive(found), isAlone ? [] : ['no HA state']);
+  });
+
+test('repeats the probes of the guest that is asked for', async () => {
+  const harness = await EngineHarness.create();
+  await harness.record({
+    type: 'guests.probed',
+    turn: 'pve2',
+    guests: [{ vmid: 102, kind: 'qemu', title: 'vm 102 (db)', probes: ['guest-agent'] }],
+  });
+  harness.world.guest(102).status = 'stopped';
+  assert.equal((await harness.drive(listProbeRegressions('vm 102 (db)', harness.context))).length, 1);
+  assert.deepEqual(await harness.drive(listProbeRegressions('vm 101 (web)', harness.context)), []);
+});
+
+test('keeps expecting a service that the run has removed, and forgets one that is back', async () => {
+  const { harness, events, turn, remove } = await createGuestWithBaseline();
+  await harness.record(...events);
+  remove();
+  assert.deepEqual(
+    await harness.drive(inspectPatchedMachine(turn.step, ['services cron.service', 'services web.service'], harness.context)),
+    {
+      removedByRun: ['services web.service'],
+      regressions: ['service web.service no longer exists'],
+    },
+  );
+});
+
+for (const [upMs, expected] of [
+  [600_000, 'service web.service keeps crashing'],
+  [1000, ''],
+] as const)
+  test(`judges six crashes that were ${upMs} ms apart by the time since the guest's own turn`, async () => {
+    const { harness, events, turn, inside } = await createGuestWithBaseline();
+    const done = { type: 'node.done', packages: 0, rebooted: false, left: [] } as const;
+    await harness.record({ ...done, node: 'pve2' });
+    await harness.advance(2 * 3_600_000);
+    await harness.record(...events);
+    startCrashLoop(harness.world, inside, { name: 'web.service', upMs, times: 6 });
+    await harness.advance(65 * 60_000);
+    await harness.record({ ...done, node: 'pve3' });
+    assert.equal((await harness.drive(listLateFailures(turn.step, harness.context)))?.join(), expected);
+  });
+
+test('does not call a service repaired that has only just come out of a crash loop', async () => {
+  const { harness, events, turn, inside } = await createGuestWithBaseline();
+  await harness.record(...events);
+  startCrashLoop(harness.world, inside, { name: 'web.service', upMs: 1000, times: 2 });
+  await harness.advance(5000);
+  assert.deepEqual((await harness.drive(inspectPatchedMachine(turn.step, [], harness.context))).regressions, [
+    'its services have not stayed up for long enough yet',
+  ]);
+});

@@ -39,7 +39,9 @@ async function review({ change, journal, turn, record, afterMinutes = 0, is }: R
   );
   assert.deepEqual(harness.bugs, []);
   const [problem] = await readOpenProblems(runtime.ports.store);
-  if (problem === undefined) return 'none';
+  if (problem === undefined)
+    return (await readMachineRecords(runtime.ports.store))[0]?.recheck?.holdsCopy === true ? 'none, to be confirmed' : 'none';
+  assert.equal((await readMachineRecords(runtime.ports.store))[0]?.recheck, undefined);
   return [problem.kind, problem.isUnconfirmed && 'unconfirmed', problem.isUnwatched && 'unwatched', problem.evidence]
     .filter(Boolean)
     .join(', ');
@@ -55,15 +57,23 @@ const patched = (result: 'verified' | 'work-left' | 'failed', gapAtMs = 4): Part
   lastTurn: { run: '', atMs: 5, result },
   gapAtMs,
 });
+const late: Review = { turn: { isLate: true, verdict: 'broken' } };
+const justPatched = (run: string): Partial<MachineRecord> => ({ lastTurn: { run, atMs: Date.UTC(2026, 2, 1, 4), result: 'verified' } });
 const node = { title: 'pve3', guest: undefined };
 
 const reviews: readonly (readonly [what: string, review: Review, expected: RegExp])[] = [
-  ['passes its baseline', {}, /^none/],
+  ['passes its baseline', {}, /^none$/],
+  ['was broken, and passes after a later update', { turn: { verdict: 'broken' }, record: justPatched('later') }, /^none, to be confirmed/],
+  ['failed late, and passes', late, /^none, to be/],
+  ['failed late, and passes soon after that update', { ...late, record: justPatched(firstRun) }, /^none, to be/],
+  ['failed late, and passes soon after a later update', { ...late, record: justPatched('later') }, /^damage$/],
+  ['failed late, and passes an hour after a later update', { ...late, record: justPatched('later'), afterMinutes: 61 }, /^none, to be/],
+  ['has a failed service', { change: ({ inside }) => inside.failedUnits.push('web.service') }, /is not running; web.service has failed/],
   ['has a service down', stop, /^damage, service web.service is not running$/],
   ['is doubtful and has a service down', { ...stop, turn: { verdict: 'doubtful' } }, /^doubt, service/],
   [
     'passes only one of two baselines',
-    { record: { unverified: [buildUnverifiedTurn('broken'), { ...buildUnverifiedTurn('broken'), run: firstRun }] } },
+    { record: { unverified: [buildUnverifiedTurn('broken'), { ...buildUnverifiedTurn('unknown'), run: firstRun }] } },
     /^damage/,
   ],
   ['has passed before', { ...stop, turn: { verdict: 'passed' } }, /^none/],
