@@ -21,7 +21,11 @@ export const checkGuestLocks: PreflightCheck = (context) => {
     if (guest.lock === undefined || guest.template || !isOnCheckedNode(guest, context)) return [];
     const title = formatGuestTitle(guest);
     const tool = getGuestCliTool(guest.kind);
-    const task = tasks.find((candidate) => candidate.id === String(guest.vmid));
+    // The task of a backup job with several guests names none of them.
+    const task = tasks.find(
+      ({ id, type, node }) =>
+        id === String(guest.vmid) || (guest.lock === 'backup' && type === 'vzdump' && id === '' && node === guest.node),
+    );
     // A hibernated guest stays on its node with its lock until its owner resumes it.
     if (!mayGuestBeRunning(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)

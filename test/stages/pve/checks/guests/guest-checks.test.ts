@@ -112,6 +112,17 @@ testCheck('guest-locks', [
     where(guest(101, { lock: 'migrate' })),
     ['blocker', /no running task holds the lock/, /qm unlock 101/],
   ],
+  [
+    'a backup job of several guests holds the lock, although its task names none',
+    {
+      cluster: clusterState({
+        nodes: buildThreeNodes(),
+        guests: [guest(101, { lock: 'backup' })],
+        tasks: knownValue([{ upid: 'UPID:pve1:7', node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', startedAtS: 0 }]),
+      }),
+    },
+    ['blocker', /task vzdump holds the lock/],
+  ],
   ['a container is unlocked with its own tool', where(guest(200, { kind: 'lxc', lock: 'snapshot' })), ['blocker', /pct unlock 200/]],
   ['a VM that is hibernated to disk stays where it is', where(guest(101, { ...stopped, lock: 'suspended' })), 'nothing'],
   ['another lock of a stopped guest is a warning', where(guest(101, { ...stopped, lock: 'backup' })), ['warning', /locked \(backup\)/]],
