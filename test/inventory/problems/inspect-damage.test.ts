@@ -54,6 +54,21 @@ const changes: readonly (readonly [
     /keeps crashing/,
     '',
   ],
+  [
+    'has no dpkg',
+    ({ harness }) => harness.faults.arm({ command: 'dpkg --audit', does: { kind: 'exits', exitCode: 127, stdout: '', stderr: '' } }),
+    /^$/,
+    '',
+  ],
+  [
+    'has a failed service and cannot list its containers',
+    ({ harness, inside }) => {
+      inside.failedUnits.push('web.service');
+      harness.faults.arm({ command: 'docker ps', times: Infinity, does: { kind: 'exits', exitCode: 1, stdout: '', stderr: '' } });
+    },
+    /has failed/,
+    'web.service has failed',
+  ],
   ['has given up a service', ({ remove }) => remove(), /^$/, ''],
   [
     'cannot list its containers',
