@@ -234,7 +234,7 @@ function showsDamage(failed: StepState): boolean {
   return ['guests:prove', 'machines:prove', 'machines:restart'].includes(failed.step.kind);
 }
 
-/** Whoever has heard that a node is about to reboot waits to hear that it is back. */
+/** A receiver that was notified of a reboot also needs the result, which says that the node is back. */
 function hasRebootedNode({ nodesDone }: RunState): boolean {
   return nodesDone.some(({ stage, rebooted }) => stage === undefined && rebooted);
 }
