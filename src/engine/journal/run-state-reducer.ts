@@ -314,6 +314,7 @@ function reduceEvent(
         pauses: closeOpenPauses(state, findEndOfCancelledPauseMs(paused?.atMs ?? at, listStepStartsMs(state), at)),
         ...omitUndefined({
           refused: event.refused,
+          postponed: event.postponed,
           handedOver: event.handedOver,
           unfinished: event.unfinished,
           unhealthy: event.unhealthy,

@@ -13,7 +13,7 @@ import { buildNodeStepId, type RebootStep, type Step, type StepId } from '../../
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
-import type { PauseCode } from '../../model/run/pause.ts';
+import type { PauseCode, Postponement } from '../../model/run/pause.ts';
 import type { GuestIdentity } from '../../model/guests/guest.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 
@@ -86,6 +86,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly cves?: readonly MachineCveResult[];
   /** The reason why the run's plan was not allowed to start, if the run ended for that reason. */
   readonly refused?: string;
+  /** Set if the run has ended at an obstacle, and left the rest of its work to a later one. */
+  readonly postponed?: Postponement;
   /** The node whose rollback has ended this run. */
   readonly handedOver?: string;
   /** The rollback that is taking over from this run. It has done so once `handedOver` is set. */

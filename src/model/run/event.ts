@@ -10,7 +10,7 @@ import type { GuestIdentity } from '../guests/guest.ts';
 import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
 import type { GuestHealthBaseline, ServedResources, HealthProblem } from './health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
-import type { PauseCode, PauseReason } from './pause.ts';
+import type { PauseCode, PauseReason, Postponement } from './pause.ts';
 import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 import type { MachineCveResult } from '../cves/run-results.ts';
@@ -326,6 +326,7 @@ export type RunEvent =
       readonly unhealthy?: readonly HealthProblem[];
       readonly by?: string;
       readonly refused?: string;
+      readonly postponed?: Postponement;
       /** The node whose rollback has ended the run. That rollback takes over the changes that keep the node out of service. */
       readonly handedOver?: string;
     };

@@ -88,6 +88,11 @@ export interface PauseReason {
   readonly acceptable?: readonly AcceptableFinding[];
 }
 
+/** The obstacle for which a timer's run undoes its temporary changes and ends, instead of pausing. */
+export interface Postponement extends Pick<PauseReason, 'headline' | 'evidence' | 'advice'> {
+  readonly code: PauseCode;
+}
+
 /**
  * A pause reason whose advice can be a function of the retry command. The retry command is `proxroll resume` if the run pauses, and a
  * different command if the run skips the machine and continues.
