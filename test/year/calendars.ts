@@ -2,8 +2,6 @@
  * The configuration of each site, and what happens to the site in a year. The first weeks are
  * dense, so that they make a test by themselves. Later, the same kinds of problem last for weeks or months.
  */
-import assert from 'node:assert/strict';
-import { readTasks } from '../docs/task-blocks.ts';
 import type { BackupJob } from './backup-job.ts';
 import type { EndEvent, Life } from './life.ts';
 import { isSunday } from './local-time.ts';
@@ -23,12 +21,6 @@ export interface Calendar {
   readonly events: readonly CalendarEvent[];
 }
 
-function readRecommendedConfig(heading: string): string {
-  const [block] = readTasks('docs/recommended.md').get(heading) ?? [];
-  assert.ok(block?.kind === 'config', `docs/recommended.md has no configuration under "${heading}"`);
-  return block.text;
-}
-
 const holidays: readonly CalendarEvent[] = [
   { day: 1, until: 8, begin: (_life, owner) => owner.goAway() },
   { day: 99, until: 121, begin: (_life, owner) => owner.goAway() },
@@ -43,7 +35,21 @@ function listApplicationReleases(vmid: number, everyDays: number): readonly Cale
 }
 
 const singleNode: Calendar = {
-  config: readRecommendedConfig('For a home'),
+  config: `guests:
+  policy: { all: migrate-or-shutdown }
+  patch:
+    # Change usb-backup to your backup storage.
+    type:ct: { snapshot: if-possible, backup: usb-backup }
+    tag:frozen: never
+    # Change these four to your own guests and applications, or delete them.
+    pihole: { update: 'recipe:pihole', checks: ['dns:///example.org'] }
+    apps: { update: 'recipe:docker-compose /opt/immich /opt/paperless' }
+    proxy: { update: 'recipe:community-scripts' }
+    downloads: { update: 'recipe:community-scripts' }
+schedules:
+  nightly: { schedule: [daily 03:00], targets: [type:ct] }
+  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00] }
+`,
   backupJob: { storage: 'usb-backup', times: ['03:01', '01:50', '03:02'], isDueOn: (day) => isSunday(day + 4) },
   events: [
     ...holidays,
@@ -124,7 +130,22 @@ schedules:
 };
 
 const office: Calendar = {
-  config: readRecommendedConfig('For a firm'),
+  config: `backups: { newest: 2d }
+guests:
+  # Name the guests that cannot migrate, or delete this line.
+  policy: { licences: shutdown }
+  patch:
+    pool:linux: true
+    # Change the last word to your backup storage.
+    type:ct: { snapshot: if-possible, backup: backup }
+    tag:db: { upgrade: security, reboot: never }
+    # Name the VMs that may be rolled back automatically, or delete these two.
+    git: { snapshot: true }
+    web1: { snapshot: true }
+schedules:
+  nightly: { schedule: [daily 03:00], targets: [pool:linux, type:ct], upgrade: security, announce_runs: false }
+  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans }
+`,
   backupJob: { storage: 'backup', times: ['03:01', '02:59', '03:02'], isDueOn: () => true },
   events: [
     ...holidays.slice(1),
