@@ -168,7 +168,7 @@ check_style() {
   local status=0
   node_modules/.bin/oxlint || status=1
   node_modules/.bin/oxfmt --check || status=1
-  if command -v shellcheck >/dev/null; then shellcheck build.sh debian/make-repository .ci/run share/{after-service,arm-wake-timer,report-failure} test/runner/checkpoint || status=1; fi
+  if command -v shellcheck >/dev/null; then shellcheck build.sh debian/make-repository .ci/run share/{after-service,arm-wake-timer,report-failure,*-web-*} test/runner/checkpoint || status=1; fi
   if command -v actionlint >/dev/null; then actionlint .github/workflows/*.yml || status=1; fi
   return "$status"
 }

@@ -25,10 +25,9 @@ for (const [title, files, defaults, cert, key] of cases)
     for (const file of ['etc/pve/local/pve-ssl.pem', 'etc/pve/local/pve-ssl.key', ...files])
       writeFileSync(join(root, file), file.replace('etc/pve/local/', ''));
     if (defaults !== undefined) writeFileSync(join(root, 'etc/default/pveproxy'), defaults.replace('ROOT', root));
-    const [, shell = '', script = ''] = /^ExecStartPre=\+(\S+) -c '(.*)'$/m.exec(readUnit('proxroll-page.service')) ?? [];
-    // systemd would expand these itself.
-    assert.doesNotMatch(script, /\$\{|%/);
-    execFileSync(shell, ['-c', script.replaceAll(/ \/(etc|run)\//g, ` ${root}/$1/`).replaceAll(' -o proxroll-page', '')]);
+    const [, name = ''] = /^ExecStartPre=\+\/usr\/share\/proxroll\/(\S+)$/m.exec(readUnit('proxroll-page.service')) ?? [];
+    const script = readFileSync(new URL(`../../share/${name}`, import.meta.url), 'utf8');
+    execFileSync('bash', ['-c', script.replaceAll(/ \/(etc|run)\//g, ` ${root}/$1/`).replaceAll(' -o proxroll-page', '')]);
     const copied = ['cert.pem', 'key.pem'].map((name) => readFileSync(join(root, 'run/proxroll-page', name), 'utf8'));
     assert.deepEqual(copied, [cert, key]);
   });
