@@ -18,6 +18,7 @@ import type { PlanningRecord } from '../model/plan/planning-record.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
+import type { ScheduleSummary } from '../web/dashboard/schedule-summary.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineTrustStore } from '../ports/machine-keys.ts';
 import type { ServiceInstaller } from '../ports/service-installer.ts';
@@ -373,6 +374,7 @@ export interface CliActions {
    */
   turnPageOn(): Promise<WebUiStatus>;
   turnPageOff(): Promise<void>;
+  saveScheduleSummary(summary: ScheduleSummary): Promise<void>;
   /** Sets the text that `systemctl status` shows. Outside a service this does nothing. */
   setServiceStatus(text: string): void;
 }

@@ -36,3 +36,7 @@ export const httpSecurityHeaders: Readonly<Record<string, string>> = {
 export function buildHtmlResponse(status: number, body: string, headers: Readonly<Record<string, string>> = {}): WebUiTextResponse {
   return { status, headers: { ...httpSecurityHeaders, 'content-type': 'text/html; charset=utf-8', ...headers }, body };
 }
+
+export function buildJsonResponse(status: number, body: object, headers: Readonly<Record<string, string>> = {}): WebUiTextResponse {
+  return { status, headers: { ...httpSecurityHeaders, 'content-type': 'application/json', ...headers }, body: `${JSON.stringify(body)}\n` };
+}

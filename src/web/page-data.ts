@@ -9,7 +9,7 @@ import { readInventory, readInventoryChangeMarker } from '../engine/inventory/in
 import { getRunCounter, isRunId } from '../engine/journal/counter.ts';
 import { readStepProgress } from '../engine/journal/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
-import { findUnfinishedRun, listRuns, readEarlierRuns, readRun } from '../engine/journal/stored-runs.ts';
+import { listRuns, listUnfinishedRuns, readEarlierRuns, readRun } from '../engine/journal/stored-runs.ts';
 import { readNewestFullPlan, type SavedPlan } from '../engine/planning/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
@@ -39,6 +39,8 @@ export type OfferedPlan = Omit<DisplayedPlan, 'counter'>;
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
   readonly run?: DisplayedRun;
+  /** The unfinished runs that `run` has passed, newest first. This is missing if a recent journal is damaged. */
+  readonly passedRuns?: readonly RunState[];
   /** Set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
@@ -58,7 +60,7 @@ export interface WebUiStoredData {
 export interface StateFingerprint {
   /** The names in the folder of the runs. */
   readonly runFolders: string;
-  /** The latest run, and any that has not begun yet. Only their journals are expected to grow. */
+  /** The latest run, and any that is unfinished or has not begun yet. Only their journals are expected to grow. */
   readonly watchedRuns: readonly string[];
   readonly runsAndPlans: string;
   readonly inventory: string;
@@ -74,12 +76,15 @@ const journalTailBytes = 4096;
 export async function readWebUiStoredData(store: StateStore, previous?: WebUiStoredData): Promise<WebUiStoredData> {
   const fingerprint = await readStateFingerprint(store, previous?.fingerprint);
   if (previous !== undefined && isSameFingerprint(fingerprint, previous.fingerprint)) return addStepProgress(store, previous);
-  const name = await findRunToDisplay(store);
+  const unfinished = await tryListUnfinishedRuns(store);
+  // As in `proxroll status`, a run that waits for its window comes before the ended runs that have passed it.
+  const name = (unfinished ?? (await tryListUnfinishedRuns(store, 1)))?.[0]?.run ?? (await listRuns(store)).at(-1);
   const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous?.run);
   const latestPlan = await readNewestFullPlan(store);
   const isNewerThanRun = latestPlan !== undefined && isPlanNewerThanRun(latestPlan, latest.run);
   return addStepProgress(store, {
     ...latest,
+    ...omitUndefined({ passedRuns: unfinished?.slice(1).map(stripRunDetails) }),
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
     inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
     problems: await tryReadProblems(store),
@@ -98,14 +103,12 @@ function tryReadProblems(store: StateStore): Promise<WebUiStoredData['problems']
   return readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error)));
 }
 
-/** As in `proxroll status`, a run that waits for its window comes before the ended runs that have passed it. */
-async function findRunToDisplay(store: StateStore): Promise<string | undefined> {
-  const unfinished = await findUnfinishedRun(store).catch((error: unknown) => {
+function tryListUnfinishedRuns(store: StateStore, maxCount?: number): Promise<readonly RunState[] | undefined> {
+  return listUnfinishedRuns(store, maxCount).catch((error: unknown) => {
     // The page of a damaged run says what is wrong with it.
     if (error instanceof JournalDamagedError) return undefined;
     throw error;
   });
-  return unfinished?.run ?? (await listRuns(store)).at(-1);
 }
 
 /** Replaces the latest plan with that of a named schedule. The runs of other schedules do not outdate it. */
@@ -135,13 +138,14 @@ export async function readStateFingerprint(store: StateStore, previous?: StateFi
     readInventoryChangeMarker(store).catch(String),
   ]);
   const runFolders = runs.join('\n');
-  const watchedRuns = previous?.runFolders === runFolders ? previous.watchedRuns : listWatchedRuns(runs, await listRuns(store));
+  const watchedRuns = previous?.runFolders === runFolders ? previous.watchedRuns : await listWatchedRuns(store, runs);
   const journalTails = await Promise.all(watchedRuns.map((run) => store.readPart(getJournalPath(run), 'end', journalTailBytes)));
   return { runFolders, watchedRuns, runsAndPlans: [runFolders, ...plans, ...journalTails].join('\n'), inventory };
 }
 
-function listWatchedRuns(folders: readonly string[], begun: readonly string[]): readonly string[] {
-  const earlier = new Set(begun.slice(0, -1));
+async function listWatchedRuns(store: StateStore, folders: readonly string[]): Promise<readonly string[]> {
+  const earlier = new Set((await listRuns(store)).slice(0, -1));
+  for (const { run } of (await tryListUnfinishedRuns(store)) ?? []) earlier.delete(run);
   return folders.filter((run) => isRunId(run) && !earlier.has(run));
 }
 

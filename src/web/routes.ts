@@ -21,6 +21,8 @@ import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope
 import { extractPveTicketFromCookies } from './auth/ticket.ts';
 import { restrictInventory, restrictProblems } from './auth/visible-inventory.ts';
 import { bundleWebAssets } from './bundle-assets.mjs';
+import { createDashboardStatusRoute } from './dashboard/status-route.ts';
+import { dashboardStatusPath } from './dashboard/status-schema.ts';
 import { httpSecurityHeaders, buildHtmlResponse, type WebUiResponse, type WebUiRequest, type WebUiTextResponse } from './http-messages.ts';
 import { parsePackageSelection } from './package-selection.ts';
 import { parseWebUiAction, type WebUiAction, type WebUiActionResult, type WebUiActionRequest } from './page-actions.ts';
@@ -112,6 +114,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)),
   );
   const root = createRootHelperClient(dependencies);
+  const serveDashboardStatus = createDashboardStatusRoute(dependencies, getViewData);
   const serverStartedAtMs = clock.now();
   let latest: WebUiViewData | undefined;
   let cachedData: { readonly atMs: number; readonly fingerprint: StateFingerprint; readonly data: Promise<WebUiViewData> } | undefined;
@@ -124,6 +127,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (method === 'GET' && path === '/style.css')
       return buildAssetResponse('text/css', `${cssColourVariables}\n${(await bundleWebAssets()).stylesheet}`);
     if (method === 'GET' && path === '/script.js') return buildAssetResponse('text/javascript', (await bundleWebAssets()).script);
+    if (path === dashboardStatusPath) return serveDashboardStatus(request);
     const host = parseHostHeader(request.headers['host']);
     const ticket = extractPveTicketFromCookies(request.headers['cookie']);
     if (ticket === undefined) return buildHtmlResponse(401, renderAccessDeniedPage('none', host, ''));
@@ -258,7 +262,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
 
   function getFingerprint(): Promise<StateFingerprint> {
     if (cachedFingerprint === undefined || clock.elapsed() - cachedFingerprint.atMs >= pollIntervalMs / 2)
-      cachedFingerprint = { atMs: clock.elapsed(), fingerprint: readStateFingerprint(store, cachedData?.fingerprint) };
+      cachedFingerprint = { atMs: clock.elapsed(), fingerprint: readStateFingerprint(store, latest?.stored.fingerprint) };
     return cachedFingerprint.fingerprint;
   }
 

@@ -29,6 +29,7 @@ export const webRequests: readonly WebRequest[] = [
     '/runs',
     `/runs/${run}`,
     '/live',
+    '/api/status',
     '/style.css',
     '/script.js',
   ].map((path) => ({ path })),

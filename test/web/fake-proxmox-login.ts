@@ -1,6 +1,7 @@
 /**
- * A stand-in for pvedaemon that answers the page's questions about a ticket. It evaluates ACLs by the rules of PVE/RPCEnvironment.pm and
- * PVE/AccessControl.pm in pve-access-control 9.1.1. The lab runs this file on its own, so it imports nothing from the project.
+ * A stand-in for pvedaemon that answers the page's questions about a ticket or an API token. It evaluates ACLs by the rules of
+ * PVE/RPCEnvironment.pm and PVE/AccessControl.pm in pve-access-control 9.1.1. The lab runs this file on its own, so it imports nothing from
+ * the project.
  */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,11 +14,14 @@ export function createTicket(name: string, atMs: number, signature = 'SIGNATURE'
     .padStart(8, '0')}::${signature}==`;
 }
 
+export const tokenSecret = '00000000-1111-2222-3333-444444444444';
+
 /** Privileges with their propagation flag. */
 type Granted = Readonly<Record<string, 0 | 1>>;
 
 /** One account's ACL entries by path. */
 export type Acl = Readonly<Record<string, Granted>>;
+/** An API token is listed by its id, with its effective ACL. Proxmox VE answers an expired token like one that is not listed. */
 export type Accounts = Readonly<Record<string, Acl>>;
 
 export const noAccess: Granted = { NoAccess: 1 };
@@ -89,9 +93,10 @@ export async function startFakeProxmoxLogin(options: Options = {}): Promise<{ re
     // Like Perl's uri_unescape, this gives one character for each byte.
     const ticket = (cookie ?? '').replaceAll(/%(..)/g, (_match, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
     const [, name = '', signature] = /^PVE:([^:]+):[0-9A-F]{8}::(.*)$/.exec(ticket) ?? [];
-    const acl = name === 'root@pam' ? { '/': administrator } : accounts[name];
-    if (cookie === undefined) return void response.writeHead(401, 'No ticket').end();
-    if (acl === undefined || signature !== 'SIGNATURE==')
+    const [, tokenId, secret] = /^PVEAPIToken=(.*)=(.*)$/.exec(request.headers.authorization ?? '') ?? [];
+    const acl = name === 'root@pam' ? { '/': administrator } : accounts[tokenId ?? name];
+    if (cookie === undefined && tokenId === undefined) return void response.writeHead(401, 'No ticket').end();
+    if (acl === undefined || (tokenId === undefined ? signature !== 'SIGNATURE==' : secret !== tokenSecret))
       return void setTimeout(() => response.writeHead(401, 'Authentication failed!').end(), wrongTicketMs);
     const data = answerApi(acl, options.guests ?? [], request.url ?? '');
     response.writeHead(data === undefined ? 501 : 200, { 'content-type': 'application/json;charset=UTF-8' }).end(JSON.stringify({ data }));

@@ -39,6 +39,8 @@ interface Options {
 export interface Answering {
   readonly store: StateStore;
   readonly asked: WebUiActionRequest[];
+  /** Counts all requests to the root helper, including those that only read. */
+  countHelperCalls(): number;
   readonly answers: (request: WebUiRequest) => Promise<WebUiResponse>;
   /** The time of the page. */
   now(): number;
@@ -66,6 +68,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
   const clock = createSystemClock();
   let aheadMs = (entries.at(-1)?.at ?? Date.now()) + (options.sinceMs ?? 40_000) - Date.now();
   let skippedMs = 0;
+  let helperCalls = 0;
   const now = () => Date.now() + aheadMs;
   const answers = createWebUiRequestHandler({
     store,
@@ -73,6 +76,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
     clock: { ...clock, now, elapsed: () => clock.elapsed() + skippedMs },
     secret: 'secret',
     sendAction: (request) => {
+      helperCalls += 1;
       if (request.wish.wish === 'facts') return Promise.resolve({ facts: options.root ?? { holds: [] } });
       if (request.wish.wish === 'resources') return Promise.resolve({ resources: { nodes, guests } });
       if (request.wish.wish === 'approval-needed') return Promise.resolve({ isApprovalNeeded: options.root?.requiresApproval === true });
@@ -93,6 +97,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
   return {
     store,
     asked,
+    countHelperCalls: () => helperCalls,
     answers,
     now,
     skip: (ms) => {

@@ -32,8 +32,9 @@ for (const [title, files, defaults, cert, key] of cases)
     assert.deepEqual(copied, [cert, key]);
   });
 
-test('runs the root process in the same sandbox as the other unit that makes plans', () => {
+test('runs the root processes in the same sandbox as the other unit that makes plans', () => {
   const sandboxOf = (name: string) => readUnit(name).match(/^(NoNew|Protect|Private|Lock|Restrict|SystemCall|Capability)\w+=.*$/gm);
   assert.ok(sandboxOf('proxroll-page-act@.service')?.includes('NoNewPrivileges=yes'));
   assert.deepEqual(sandboxOf('proxroll-page-act@.service'), sandboxOf('proxroll-announce.service'));
+  assert.deepEqual(sandboxOf('proxroll-page-status.service'), sandboxOf('proxroll-announce.service'));
 });

@@ -41,6 +41,7 @@ import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
+import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
 import type { CliActions } from '../interfaces.ts';
 import { readServiceActivity } from '../service-activity.ts';
 import { Exit } from '../exit-codes.ts';
@@ -294,6 +295,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     page: () => readWebUiStatus(localShell, runtime.config.web_address),
     turnPageOn: () => enableAndVerifyWebUi(localShell, runtime.ports.http, runtime.config.web_address),
     turnPageOff: () => disableWebUi(localShell),
+    saveScheduleSummary: (summary) => writeScheduleSummary(store, summary),
     cancel: async (onDroppedStart) => {
       const { active: isRunning, invocation } = await runQuery(localShell, proxrollServiceStateQuery);
       if (isRunning) await sendControlRequest(store, 'stop', caller, invocation);

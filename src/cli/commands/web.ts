@@ -6,6 +6,8 @@ import { handleWebUiActionRequest } from '../actions/page-actions.ts';
 import type { CliSession } from '../session.ts';
 import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';
+import { summarizeSchedules } from '../../web/dashboard/schedule-summary.ts';
+import { findOrphanedDrain } from '../orphaned-drain.ts';
 
 export function addWebUiCliCommand(program: Command, session: CliSession): void {
   const web = program
@@ -45,6 +47,16 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .command('serve', { hidden: true })
     .description('serve the web UI (used by proxroll-page.service)')
     .action(() => session.environment.page.serve());
+  web
+    .command('summarize', { hidden: true })
+    .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
+    .action(async () => {
+      const actions = await session.connectForRecords();
+      const schedules = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
+      const problems = await actions.readOpenProblems();
+      const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
+      await actions.saveScheduleSummary(summarizeSchedules(schedules, problems, hasOrphanedDrain, session.environment.clock.now()));
+    });
   web
     .command('act', { hidden: true })
     .description('perform an action requested in the web UI (used by proxroll-page-act@.service)')

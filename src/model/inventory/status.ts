@@ -237,7 +237,7 @@ function advanceKernelPinAge(pin: OutdatedKernelPin, readAtMs: number, nowMs: nu
   return pin.age === undefined ? pin : { ...pin, age: { ...pin.age, ms: pin.age.ms + sinceReadMs } };
 }
 
-function isRecent(atMs: number, nowMs: number): boolean {
+export function isRecent(atMs: number, nowMs: number): boolean {
   return nowMs - atMs <= maxInventoryAgeMs && atMs - nowMs <= maxClockSkewMs;
 }
 

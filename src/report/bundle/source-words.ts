@@ -52,9 +52,9 @@ above abrupt absent accept accept_quorum_loss acceptable accepted accepting acce
 action actions activate activating active active+clean activeentertimestamp activestate actual actually add added added-hook
 added-steps added-work addext adding addition addr address addresses adds admin administrator admission admit admit-guests
 admitted adopt adopted adoption advance advanced advice advises affect affected affinity after after-context after-cut after-nodes
-after-service after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts alarm alert
-alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for alertname
-alerts all all-except allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
+after-service after-web-server after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts
+alarm alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for
+alertname alerts all all-except allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
 allowunauthenticated alone alongside alpine already already-there alrm also alternative although always ambiguous amd amd-sev
 amd64-microcode among amount amp an ana and anew announce announced another ansi_colors_disabled answer answered answering answers
 any any-plan anything anyway apart api api.err.devicebusy api.err.loginrequired api.err.nopermission api.err.nositecontext
@@ -95,88 +95,88 @@ config-files config-names config.image config.yaml config_version configs config
 configuredname configuring confirm confirmed confirming conflict conflicting conflicts connect connect-timeout connected
 connecting connection connections consider considers console consoles const consumers-stopped cont contact contain container
 containers contains content content-dirs content-disposition content-type continue continues contradicts control controller
-convenient copied copies copy copy.checked copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link
-corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt could count counted
-counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by
-createunparsableoutputerror creation credentials crit critical crm-command crs crypto csv ct ctime curl current currently custom
-cut cve cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err daemon_old_version daemons damage
-damaged dashboard_debug data data-raw database datacenter datacenter.cfg datastore datastore.prune datastores date dates day days
-db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest
-deadlines.rejoin deadlines.run deadlines.update deb deb-src debconf-set-selections debian debian-archive-keyring debian-based
-debian_frontend debug decide decide-again decides decision decisions declared declined default defaults defined degraded
-degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend dependant
-dependants dependencies dependency depends deploy described describes description despite destroy destructive detached detail
-details detected determine determined device device-roles device-stats devices devmgr df did die diff differ differences different
-differing differs digest digitalsignature dim dir direct directory directory.cfg dirid disable disabled disables disabling
-disagree disarm disarmed discard discarded disconnected disconnects discord discovery discovery_portal disk disk-migration
-diskfullerror diskless disks disrupt disruption disrupts dist dist-upgrade distro-info-data disturbed dkms dl dm dmar dmesg dnf
-dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing done doors doubt doubtful down downgrade
-downgraded download download-only downloaded downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec
-dpkg-query drain drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup drhd drive driver drivers
-drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry dry-run dsa due duke dumb dump duplicate
-durations during dynamic e eacces each earlier early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384
-ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi eisdir either eject ejects elapse elapsed elif else elsewhere
-emerg emergency emptied empty emptying en-gb enable enabled enabled-runtime enabling end end-of-support ended ending ends
-enforcing enlarge enoent enotdir enough enrolled enter entering enterprise entries entry entrypoint env eof eol eol-lts eol-server
-epoch epochnum eq equals err err-data err-truncated error error-on errors esac essential established estimate estimated esxi etc
-ether etimes evacuate evacuated evacuating eval even event events ever every everything evidence exactly example exceed exceeded
-exceeds except exclude exclude-dir excluded excludes exclusion exe exec execcondition execmaincode execmainstarttimestamp
-execmainstatus execstart executable execute executed executes executing exist exists exit exitcode exited expand expands expect
-expected expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters ext4 extendedkeyusage
-extension extensions external extfile extra extra-time f f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback
-failed failed-elsewhere failed-kernel failed-service failed-starts failed-unchanged failed-units failedunits failing fails
-failsafe failure failures fall fallback falls false far faster fat fault faults feature features fedora fell fell-back fence
-fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi figures file file-server filename files files.has
-files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled filter find
-findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes fired firewall firing firmware first
-first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder folders
-follow follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
-force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
-form-data form-string format found found-done four fourth fragmentpath free free-space freeze freezes fri friday from frozen fs
-fsck.fat fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g g-s garbage gate gateway gave gb ge
-generate generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given gives giving
-global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg grafana
-graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault
-grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent guest-exec
-guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy
-guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost guest.stays guest.unresponsive guestlisterror guests
-guests-after guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance
-ha-away ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning
-ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand
-handing handler handling handover handshake hang hangs haos happen happened happening happens hardware harmless
-harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers heading heading.replace
-headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held held-packages held-up help
-here hex hibernated hidden high history hit hold hold_paths holder holds home home-assistant-os homedir hook hook-result
-hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
-hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs http
-httprequesterror https hugepages hung hup i i915 id id_ed25519 id_like id_net_name identified identify identity idle if
-if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit import imported
-impossible in in-flight in-use inactive inactiveexittimestamp include includes incompatible incomplete inconsistent index index+1
-indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value init initramfs initrd
-input input-data inrelease insecure inside inspect inspected inst install installation installed installed.find installed.includes
-installed.known installed.value installed_version installedpackagesquery installing installs installtime instead int intel
-intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
-interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active
-is-system-running is_nested is_running iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine
-issue issued issuer issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal
-journal_stream journalctl journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back
-keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned
-kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage
-kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools
-key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know known known_hosts knownvalue knows
-kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check last-copy
-last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes lead_days
-lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets level lib lib64 libc6
-libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib
-limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes
-limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links linstor linux linux-image
-linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers
-listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration
-live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
-loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm
-local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read logfiles
-logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look looks loop
-loopback lose loses loses-quorum lost lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls
+convenient copied copies copy copy-web-certificate copy.checked copy_extensions copying cores corosync corosync-cfgtool
+corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly
+corrupt could count counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create
+created created-by createunparsableoutputerror creation credentials crit critical crm-command crs crypto csv ct ctime curl current
+currently custom cut cve cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err
+daemon_old_version daemons damage damaged dashboard_debug data data-raw database datacenter datacenter.cfg datastore
+datastore.prune datastores date dates day days db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating
+dead_hosts deadline deadlines.drain deadlines.guest deadlines.rejoin deadlines.run deadlines.update deb deb-src
+debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug decide decide-again decides decision
+decisions declared declined default defaults defined degraded degraded-pool del delay delayed delete deleted deletes deleting
+delivered delnode delsnapshot demo deny departure depend dependant dependants dependencies dependency depends deploy described
+describes description despite destroy destructive detached detail details detected determine determined device device-roles
+device-stats devices devmgr df did die diff differ differences different differing differs digest digitalsignature dim dir direct
+directory directory.cfg dirid disable disabled disables disabling disagree disarm disarmed discard discarded disconnected
+disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks disrupt disruption disrupts dist
+dist-upgrade distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs
+documentation does doing done doors doubt doubtful down downgrade downgraded download download-only downloaded downloading
+downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query drain drain.deadline drain.no-target drain.refused
+drained draining drains drbd drbdsetup drhd drive driver drivers drop-backup drop-in drop-snapshot dropinpaths dropped
+dropped-drain dropped-hook dry dry-run dsa due duke dumb dump duplicate durations during dynamic e eacces each earlier early
+earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect
+efi eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emptied empty emptying en-gb enable enabled
+enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled enter entering
+enterprise entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq equals err err-data err-truncated error
+error-on errors esac essential established estimate estimated esxi etc ether etimes evacuate evacuated evacuating eval even event
+events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir excluded excludes
+exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes
+executing exist exists exit exitcode exited expand expands expect expected expects expire expired expires explain export exporter
+exporter-flag exporter_build_info exporters ext4 extendedkeyusage extension extensions external extfile extra extra-time f f6
+f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-service
+failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback falls false far
+faster fat fault faults feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer
+fewest fi figures file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems
+filetoolargeerror fill filled filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes
+fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag
+flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
+force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
+foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space freeze
+freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g g-s
+garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git give
+give-up give_up given gives giving global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good
+got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv
+grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on
+guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left
+guest-locks guest-moved guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost
+guest.stays guest.unresponsive guestlisterror guests guests-after guests.canaries guests.patch guests.policy guests.policy.all
+guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move
+ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved
+had hademptyplan half half-installed halt hamigrate hand handing handler handling handover handshake hang hangs haos happen
+happened happening happens hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head
+header headers heading heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks
+healthy held held-packages held-up help here hex hibernated hidden high history hit hold hold_paths holder holds home
+home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key
+host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour
+hours household.yaml how hp hrs http httprequesterror https hugepages hung hup i i915 id id_ed25519 id_like id_net_name identified
+identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit
+import imported impossible in in-flight in-use inactive inactiveexittimestamp include includes incompatible incomplete
+inconsistent index index+1 indextargets indirect info information information_source informational ingrub ingrub.known
+ingrub.value init initramfs initrd input input-data inrelease insecure inside inspect inspected inst install installation
+installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery installing
+installs installtime instead int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet
+interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id
+invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-system-running is_nested is_running iscertain iscsi iscsidirect isgrub
+iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it item items iterations its itself j job
+job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled journals json judged
+judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel kernel-core
+kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic
+kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels
+kernels.length kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind
+kmgt know known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects
+larger largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all
+le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length
+less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
+limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
+limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links
+linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files
+list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
+live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub
+loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local
+local-lvm local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read
+logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look looks
+loop loopback lose loses loses-quorum lost lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls
 lsblk lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json machines.name.host made
 madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode maintenance-off
@@ -396,27 +396,27 @@ openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ou
 outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages partitions
 passedKernel passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause paused pausedAtMs pauses peerBoots
 peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned
-plannedGuest plannedTurns plannedWork plugin policy pool pools port ports precheck precondition present preventsSuccess priorities
-probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice
-qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs
-rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removals replaces
-replacesRejected replica_age_minutes replicas replicated repositories request requested requiresApproval resolvedName
-restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer
-resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run
-runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule
-schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served
-server serverLocations serverTasks servers service services set settings settled severity sha256 share shared shares
-shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults
-size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots soak source
-sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder
-startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping
-storage storageServers storages stranded strict stuck subState subject subjects subscribed suite summary supportEnd supportEndsOn
-suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools
-threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute
-token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount uid
-unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
+plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present preventsSuccess
+priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy purpose
+pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading
+reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
+rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
+refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
+remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
+requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode
+result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes
+row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled
+scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo
+seq series served server serverLocations serverTasks servers service services set settings settled severity sha256 share shared
+shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
+singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots
+soak source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS
+startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids
+stopping storage storageServers storages stranded strict stuck subState subject subjects subscribed suite summary supportEnd
+supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
+thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
+toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
+uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
 unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
 unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
 unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand

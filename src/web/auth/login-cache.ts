@@ -1,4 +1,5 @@
-/** Caches verified logins, so that Proxmox VE is not asked to verify the ticket for every HTTP request and every live update. */
+/** Caches verified logins, so that Proxmox VE is not asked to verify a ticket or token for every request and every live update. */
+import { createHash } from 'node:crypto';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { createLoginConcurrencyLimiter } from './login-limit.ts';
@@ -22,32 +23,34 @@ interface CacheEntry {
   readonly confirmed?: { readonly atMs: number; readonly login: LoginResult };
 }
 
-type VerifyLogin = (ticket: string, clientAddress: string) => Promise<LoginResult>;
+type VerifyLogin = (credential: string, clientAddress: string) => Promise<LoginResult>;
 
 export function createCachingLoginVerifier(clock: Pick<Clock, 'elapsed'>, verify: VerifyLogin): VerifyLogin {
   const entries = new Map<string, CacheEntry>();
   const limit = createLoginConcurrencyLimiter();
 
-  return (ticket, clientAddress) => {
-    const entry = entries.get(ticket);
+  return (credential, clientAddress) => {
+    // The cache keeps only a hash, because an API token may be valid for years.
+    const key = createHash('sha256').update(credential).digest('hex');
+    const entry = entries.get(key);
     if (entry !== undefined && clock.elapsed() - entry.atMs < ttlMs) return entry.login;
     const confirmed = entry?.confirmed;
-    if (confirmed === undefined) return limit(clientAddress, () => store(ticket, verify(ticket, clientAddress)));
-    const verified = verify(ticket, clientAddress).then((login) =>
+    if (confirmed === undefined) return limit(clientAddress, () => store(key, verify(credential, clientAddress)));
+    const verified = verify(credential, clientAddress).then((login) =>
       login.kind === 'silent' && clock.elapsed() - confirmed.atMs < outageGraceMs ? confirmed.login : login,
     );
-    return store(ticket, verified, confirmed);
+    return store(key, verified, confirmed);
   };
 
-  async function store(ticket: string, pending: Promise<LoginResult>, confirmed?: CacheEntry['confirmed']): Promise<LoginResult> {
+  async function store(key: string, pending: Promise<LoginResult>, confirmed?: CacheEntry['confirmed']): Promise<LoginResult> {
     const atMs = clock.elapsed();
-    entries.delete(ticket);
-    entries.set(ticket, { atMs, login: pending, ...omitUndefined({ confirmed }) });
+    entries.delete(key);
+    entries.set(key, { atMs, login: pending, ...omitUndefined({ confirmed }) });
     const login = await pending;
-    if (login.kind === 'silent') entries.delete(ticket);
+    if (login.kind === 'silent') entries.delete(key);
     // The earlier verification of a rejected ticket is forgotten. Otherwise the ticket would be accepted during the next API outage.
-    else if (login.kind !== 'person') entries.set(ticket, { atMs, login: pending });
-    else if (login !== confirmed?.login) entries.set(ticket, { atMs, login: pending, confirmed: { atMs, login } });
+    else if (login.kind !== 'person') entries.set(key, { atMs, login: pending });
+    else if (login !== confirmed?.login) entries.set(key, { atMs, login: pending, confirmed: { atMs, login } });
     while (entries.size > maxEntries) evictOne();
     return login;
   }

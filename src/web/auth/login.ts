@@ -1,13 +1,14 @@
 /**
- * Resolves a Proxmox VE login ticket to an account and its permissions. The web UI has no accounts of its own, so Proxmox VE verifies every
- * login.
+ * Resolves a Proxmox VE login ticket or API token to an account and its permissions. The web UI has no accounts of its own, so Proxmox VE
+ * verifies every login.
  */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { HttpClient } from '../../ports/http.ts';
-import { PveApiUnavailableError, createPveAccessApi, TicketRejectedError, type PveAccessApi } from './access-api.ts';
+import { PveApiUnavailableError, createPveAccessApi, LoginRejectedError, type PveAccessApi } from './access-api.ts';
+import { formatPveApiTokenHeader, parsePveApiToken } from './api-token.ts';
 import { resolvePermissions, type AccountPermissions } from './permissions.ts';
-import { parsePveTicket } from './ticket.ts';
+import { formatPveTicketCookieHeader, parsePveTicket } from './ticket.ts';
 
 export interface WebAccount {
   readonly name: string;
@@ -26,7 +27,7 @@ export type LoginResult =
 /** Lists every node and guest, including those that the account may not see. It is only called for a valid ticket. */
 export type ClusterResourceLoader = () => Promise<ClusterResources | { readonly unavailable: string }>;
 
-interface LoginPorts {
+export interface LoginPorts {
   readonly http: HttpClient;
   readonly clock: Pick<Clock, 'now'>;
   /** Overrides the address of the Proxmox VE API. Only tests set this. */
@@ -41,19 +42,31 @@ export async function verifyLogin(
 ): Promise<LoginResult> {
   const parsed = parsePveTicket(ticket, clock.now());
   if (typeof parsed === 'string') return { kind: parsed };
-  const client = createPveAccessApi(http, ticket, clientAddress, api);
+  const client = createPveAccessApi(http, { cookie: formatPveTicketCookieHeader(ticket) }, clientAddress, api);
+  // ACLs do not restrict root@pam, so its privileges on `/` apply to every node and guest.
+  return toLoginResult(parsed.user, parsed.user === 'root@pam' ? loadTopLevelPermissions(client) : loadPermissions(client, listResources));
+}
+
+/** The result ignores ACLs below `/`, so it must not be used to show or change a single node or guest. */
+export async function verifyApiToken({ http, api }: LoginPorts, authorizationHeader: string, clientAddress: string): Promise<LoginResult> {
+  const token = parsePveApiToken(authorizationHeader);
+  if (token === undefined) return { kind: 'none' };
+  const client = createPveAccessApi(http, { authorization: formatPveApiTokenHeader(token) }, clientAddress, api);
+  return toLoginResult(token.id, loadTopLevelPermissions(client));
+}
+
+async function toLoginResult(name: string, permissions: Promise<AccountPermissions>): Promise<LoginResult> {
   try {
-    const permissions = await (parsed.user === 'root@pam' ? loadRootPermissions(client) : loadPermissions(client, listResources));
-    return { kind: 'person', account: { name: parsed.user, permissions } };
+    return { kind: 'person', account: { name, permissions: await permissions } };
   } catch (error) {
-    if (error instanceof TicketRejectedError) return { kind: 'refused' };
+    if (error instanceof LoginRejectedError) return { kind: 'refused' };
     if (error instanceof PveApiUnavailableError) return { kind: 'silent', why: error.message };
     throw error;
   }
 }
 
-/** ACLs do not restrict root@pam, so its privileges on `/` apply to every node and guest, and one request is enough. */
-async function loadRootPermissions(client: PveAccessApi): Promise<AccountPermissions> {
+/** Loads the privileges that propagate from `/`, which takes only one request. */
+async function loadTopLevelPermissions(client: PveAccessApi): Promise<AccountPermissions> {
   const { '/': granted = {} } = await client.getPermissions('/');
   return resolvePermissions({ '/nodes': granted, '/vms': granted }, { nodes: [], guests: [] }, new Set());
 }

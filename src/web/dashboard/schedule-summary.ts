@@ -1,0 +1,53 @@
+/**
+ * Passes what only root can read to the status route, which never calls the root helper. `proxroll-page-status.timer` has this file written
+ * every ten minutes while the web UI is on.
+ */
+import { z } from 'zod';
+import { readJsonFile } from '../../engine/json-file.ts';
+import { isWatched } from '../../model/inventory/status.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
+import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { ignoreFileError, type StateStore } from '../../ports/store.ts';
+
+const path = 'inventory/schedules.json';
+const maxAgeMs = 60 * 60_000;
+
+const summarySchema = z.object({
+  atMs: z.number(),
+  /** When each schedule next starts or continues a run. */
+  startsMs: z.array(z.number()),
+  failingSchedules: z.number(),
+  hasOrphanedDrain: z.boolean(),
+});
+
+export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
+
+export function summarizeSchedules(
+  schedules: readonly ScheduleStatus[],
+  problems: readonly MachineProblem[],
+  hasOrphanedDrain: boolean,
+  nowMs: number,
+): ScheduleSummary {
+  return {
+    atMs: nowMs,
+    startsMs: schedules.flatMap((schedule) => findNextWorkMs(schedule) ?? []),
+    failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(isWatched), nowMs)).length,
+    hasOrphanedDrain,
+  };
+}
+
+function findNextWorkMs({ resumesAtMs, nextRunAtMs, isOnHold, missesWindow, heldUpBy }: ScheduleStatus): number | undefined {
+  const isSkipped = isOnHold === true || missesWindow === true || heldUpBy !== undefined;
+  return resumesAtMs ?? (isSkipped ? undefined : nextRunAtMs);
+}
+
+export function writeScheduleSummary(store: StateStore, summary: ScheduleSummary): Promise<void> {
+  return store.write(path, JSON.stringify(summary), 'passing');
+}
+
+/** Returns `undefined` if the summary is missing, unreadable or out of date, as it is while the configuration is invalid. */
+export async function readScheduleSummary(store: StateStore, nowMs: number): Promise<ScheduleSummary | undefined> {
+  const summary = await readJsonFile(store, path, summarySchema).catch(ignoreFileError);
+  return summary !== undefined && Math.abs(nowMs - summary.atMs) <= maxAgeMs ? summary : undefined;
+}

@@ -1,0 +1,61 @@
+/**
+ * Serves the status for dashboards, which is the only route that accepts a Proxmox VE API token. It has no access to the root helper, so a
+ * token cannot reach it and a request starts no process.
+ */
+import { markIfInterrupted } from '../../engine/journal/outcome.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { createCachingLoginVerifier } from '../auth/login-cache.ts';
+import { verifyApiToken, type LoginPorts } from '../auth/login.ts';
+import { getClusterVisibility } from '../auth/permissions.ts';
+import { buildJsonResponse, type WebUiRequest, type WebUiTextResponse } from '../http-messages.ts';
+import type { WebUiViewData } from '../page-data.ts';
+import { isRunActive } from '../views/run.ts';
+import { readScheduleSummary } from './schedule-summary.ts';
+import { buildDashboardStatus, type DashboardFacts } from './status.ts';
+
+export function createDashboardStatusRoute(
+  ports: LoginPorts & { readonly store: StateStore; readonly clock: Clock },
+  getViewData: () => Promise<WebUiViewData>,
+): (request: WebUiRequest) => Promise<WebUiTextResponse> {
+  // The cache is separate from that of the browsers, so that a verified token is never taken for a login.
+  const getLogin = createCachingLoginVerifier(ports.clock, (header, from) => verifyApiToken(ports, header, from));
+
+  return async ({ method, headers, from }) => {
+    if (method !== 'GET') return buildJsonResponse(405, { error: 'this route accepts only GET' }, { allow: 'GET' });
+    const login = await getLogin(headers['authorization'] ?? '', from);
+    if (login.kind === 'silent') return buildJsonResponse(503, { error: `the token cannot be verified: ${login.why}` });
+    if (login.kind !== 'person') {
+      const error =
+        login.kind === 'refused'
+          ? 'Proxmox VE has rejected the token; it is wrong or has expired, or its user is disabled'
+          : 'send a Proxmox VE API token in this header: Authorization: PVEAPIToken=USER@REALM!NAME=SECRET';
+      return buildJsonResponse(401, { error }, { 'www-authenticate': 'PVEAPIToken' });
+    }
+    if (getClusterVisibility(login.account.permissions) !== 'full')
+      return buildJsonResponse(403, { error: 'both the token and its user need the role PVEAuditor on /, with propagation' });
+    const data = await getViewData();
+    // Bad news has the status 200 too, because dashboards hide the values of any other response.
+    return buildJsonResponse(200, buildDashboardStatus(await readFacts(ports.store, data), data.nowMs));
+  };
+}
+
+async function readFacts(store: StateStore, data: WebUiViewData): Promise<DashboardFacts> {
+  const { inventory, problems } = data.stored;
+  return {
+    runs: listCurrentRuns(data),
+    inventory: inventory.known ? inventory.value : undefined,
+    problems: problems.known ? problems.value : undefined,
+    schedules: await readScheduleSummary(store, data.nowMs),
+  };
+}
+
+function listCurrentRuns(data: WebUiViewData): readonly RunState[] | undefined {
+  const { run, damaged, passedRuns } = data.stored;
+  if (damaged !== undefined || passedRuns === undefined) return undefined;
+  // Nothing acts on a request to cancel while the service is inactive.
+  return [...(run === undefined ? [] : [run.state]), ...passedRuns].map((state) =>
+    data.isServiceActive ? state : markIfInterrupted({ ...state, cancelling: undefined }, isRunActive(state, data)),
+  );
+}

@@ -1,0 +1,35 @@
+/** Describes the answer of the status route. It is flat, because dashboards map single fields, and it names no machine. */
+import { z } from 'zod';
+import { runOutcomes } from '../../model/run/outcome.ts';
+
+export const dashboardStatusPath = '/api/status';
+
+export const statesNeedingAttention = ['paused', 'interrupted', 'drained', 'problems', 'not-patching', 'stale'] as const;
+export const dashboardStates = [...statesNeedingAttention, 'running', 'waiting', 'partly-unknown', 'ok'] as const;
+export type DashboardState = (typeof dashboardStates)[number];
+
+const count = (description: string) => z.int().nonnegative().optional().describe(description);
+const time = (description: string) => z.string().optional().describe(`${description} The format is ISO 8601, in UTC.`);
+
+export const dashboardStatusSchema = z
+  .object({
+    needsAttention: z.boolean().describe('True if a person should run `proxroll status`. Pending updates alone do not set it.'),
+    state: z.enum(dashboardStates).describe('The first of these states that applies.'),
+    openProblems: count('The open problems of the machines that proxroll watches.'),
+    failingSchedules: count('The schedules that have been failing to patch.'),
+    machines: count('The machines that are selected for patching. The following counts cover only these.'),
+    unknownMachines: count('The machines whose data is missing, incomplete or stale. They count with their last known updates.'),
+    restartsNeeded: count('The machines with an update that is installed, but not in use yet.'),
+    outOfSupport: count('The machines whose release gets no more security updates.'),
+    pendingUpdates: count('All pending updates.'),
+    securityUpdates: count('The pending security updates.'),
+    unclassifiedUpdates: count('The pending updates whose vendor does not say whether they fix vulnerabilities.'),
+    securityPendingSince: time('When the oldest pending security update was first seen.'),
+    refreshedAt: time('When the machines were last checked for updates.'),
+    lastRunOutcome: z.enum(runOutcomes).optional().describe('The outcome of the unfinished run, or else of the latest one.'),
+    lastRunAt: time('The time of the last event of that run.'),
+    nextRunAt: time('When the timer next starts or continues a run. A schedule whose next start will be skipped is left out.'),
+  })
+  .meta({ title: `GET ${dashboardStatusPath}`, description: 'A value that is unknown is omitted, and never reported as 0.' });
+
+export type DashboardStatus = Readonly<z.infer<typeof dashboardStatusSchema>>;

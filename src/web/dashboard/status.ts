@@ -1,0 +1,80 @@
+/** Derives the status for dashboards from the same runs, problems and inventory as `proxroll status`. */
+import { getRunOutcome } from '../../engine/journal/outcome.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { pausedRunNeedsOperator } from '../../gates/admission.ts';
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import { assessInventory, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
+import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import type { ScheduleSummary } from './schedule-summary.ts';
+import { dashboardStates, statesNeedingAttention, type DashboardState, type DashboardStatus } from './status-schema.ts';
+
+/** A fact is `undefined` if it cannot be read. */
+export interface DashboardFacts {
+  /** The unfinished runs with the newest first, or else the latest run. */
+  readonly runs: readonly RunState[] | undefined;
+  readonly inventory: Inventory | undefined;
+  readonly problems: readonly MachineProblem[] | undefined;
+  readonly schedules: ScheduleSummary | undefined;
+}
+
+export function buildDashboardStatus({ runs, inventory, problems, schedules }: DashboardFacts, nowMs: number): DashboardStatus {
+  const assessment = inventory && assessInventory(inventory, nowMs, problems);
+  const totals = assessment?.totals;
+  const openProblems = problems && omitRepeatedProblems(problems.filter(isWatched)).length;
+  const states: readonly DashboardState[] = [
+    ...(runs?.map(classifyRun) ?? ['stale' as const]),
+    ...(assessment?.rows.map(classifyMachine) ?? []),
+    classifyInventory(inventory, nowMs),
+    classifySchedules(schedules),
+    openProblems === undefined ? 'stale' : openProblems > 0 ? 'problems' : 'ok',
+  ];
+  const state = dashboardStates.find((candidate) => states.includes(candidate)) ?? 'stale';
+  const lastRun = runs?.[0];
+  return {
+    needsAttention: statesNeedingAttention.some((candidate) => candidate === state),
+    state,
+    openProblems,
+    failingSchedules: schedules?.failingSchedules,
+    machines: totals?.enrolled,
+    unknownMachines: totals?.unknown,
+    restartsNeeded: totals?.needRestart,
+    outOfSupport: totals?.outOfSupport,
+    pendingUpdates: totals?.updates.pending,
+    securityUpdates: totals?.updates.security,
+    unclassifiedUpdates: totals?.updates.unclassified,
+    securityPendingSince: formatTime(totals?.updates.securitySinceMs),
+    refreshedAt: formatTime(inventory?.refreshedAtMs),
+    lastRunOutcome: lastRun && getRunOutcome(lastRun),
+    lastRunAt: formatTime(lastRun?.lastAtMs),
+    nextRunAt: formatTime([...(schedules?.startsMs ?? [])].sort((a, b) => a - b)[0]),
+  };
+}
+
+/** The failures of an ended run count only while they are open problems. */
+function classifyRun(run: RunState): DashboardState {
+  const outcome = getRunOutcome(run);
+  if (outcome === 'paused') return pausedRunNeedsOperator(run) ? 'paused' : 'waiting';
+  return outcome === 'running' || outcome === 'interrupted' || outcome === 'drained' ? outcome : 'ok';
+}
+
+/** A machine that does not answer may be switched off on purpose, so it rules out `ok` without raising an alarm. */
+function classifyMachine({ row, counts, whyUnknown, isCommandOnly }: AssessedRow): DashboardState {
+  if (!row.enrolled || whyUnknown === undefined) return 'ok';
+  const hasAnswered = row.reading !== undefined && row.readError === undefined;
+  return hasAnswered && counts === undefined && isCommandOnly !== true ? 'stale' : 'partly-unknown';
+}
+
+function classifyInventory(inventory: Inventory | undefined, nowMs: number): DashboardState {
+  if (inventory === undefined || !isRecent(inventory.refreshedAtMs, nowMs)) return 'stale';
+  return inventory.guestListError === undefined ? 'ok' : 'partly-unknown';
+}
+
+function classifySchedules(summary: ScheduleSummary | undefined): DashboardState {
+  if (summary === undefined) return 'stale';
+  if (summary.hasOrphanedDrain) return 'drained';
+  return summary.failingSchedules > 0 ? 'not-patching' : 'ok';
+}
+
+function formatTime(atMs: number | undefined): string | undefined {
+  return atMs === undefined ? undefined : new Date(atMs).toISOString();
+}
