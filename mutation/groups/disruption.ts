@@ -36,9 +36,11 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot-guard.ts',
     'src/stages/pve/steps/canary.ts',
     'src/stages/pve/rollout/backup-jobs.ts',
+    'src/engine/machines/locked-guests.ts',
     'src/stages/pve/steps/lrm-deadlock.ts',
   ],
   extraTests: {
+    'engine/machines/locked-guests': ['test/engine/safety/long-backups.test.ts'],
     'stages/pve/rollout/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
     'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],
     'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],

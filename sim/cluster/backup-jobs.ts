@@ -34,12 +34,13 @@ export class SimBackupJobs {
   }
 
   /** Returns the rows of `/cluster/backup`. */
-  listRows(): readonly Readonly<Record<string, string | number | undefined>>[] {
-    return this.#jobs.map(({ storage, node, vmids, exclude, schedule, findNextStartMs }, index) => {
+  listRows(): readonly Readonly<Record<string, string | number | readonly string[] | undefined>>[] {
+    return this.#jobs.map(({ storage, node, vmids, exclude, excludesPaths, schedule, findNextStartMs }, index) => {
       const nextMs = findNextStartMs(this.#world.timers.now());
       return {
         ...{ id: `backup-${index}`, type: 'vzdump', storage, node, enabled: 1 },
         ...(vmids === undefined ? { all: 1, exclude: exclude?.join() } : { vmid: vmids.join() }),
+        ...(excludesPaths === true ? { 'exclude-path': ['/var/lib/docker'] } : {}),
         schedule: schedule ?? new Date(nextMs).toISOString().slice(11, 16),
         'next-run': Math.floor(nextMs / 1000),
       };

@@ -91,6 +91,8 @@ export class SimGuest {
   externalSnapshots: readonly { readonly name: string; readonly newerThan: readonly string[] }[];
   /** When a rollback last removed the snapshots of replication. No snapshot can be deleted until each job has run again. */
   replicationBaseLostAtMs: number | undefined;
+  /** The snapshots whose last deletion was refused because of a lock or of replication. */
+  readonly refusedDeletions = new Set<string>();
   /** Snapshots whose creation or deletion was interrupted. They cannot be rolled back to. */
   readonly incomplete = new Map<string, 'prepare' | 'delete'>();
   /** How many of the next snapshot operations fail halfway, by the lock that they take and then leave. */

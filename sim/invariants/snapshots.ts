@@ -10,15 +10,15 @@ export function checkSnapshotLeftoversReported({ world, journal }: RunHistory): 
   const names = events.flatMap((event) => (event.type === 'run.began' ? [`proxroll-${event.run}`] : []));
   const reports = events.flatMap((event) => {
     if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
-    if (event.type === 'step.done' && event.step.endsWith('/drop-snapshot') && event.detail?.endsWith('is left for the next run') === true)
-      return [{ node: event.step.split('/')[1] ?? '', left: [event.detail] }];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });
   for (const guest of world.guests.all) {
     const title = formatGuestTitle(guest);
     const reported = reports.flatMap(({ node, left }) => (node === title || node === guest.spec.name ? left : [])).join('\n');
-    const kept = names.find((name) => guest.snapshots.includes(name) && !reported.includes(name));
+    // The next run repeats a deletion that Proxmox VE has refused, as long as the snapshot is intact.
+    const isPostponed = (name: string): boolean => guest.refusedDeletions.has(name) && !guest.incomplete.has(name);
+    const kept = names.find((name) => guest.snapshots.includes(name) && !isPostponed(name) && !reported.includes(name));
     if (kept !== undefined) return `${title} keeps the snapshot ${kept}, but the run does not say so`;
     if (names.some((name) => name === guest.lockedForSnapshot) && !reported.includes(`unlock ${guest.vmid}`))
       return `${title} stays locked (${guest.lock ?? ''}), but the run does not say how to unlock it`;

@@ -725,6 +725,7 @@ export const MiB = 1024 * KiB;
 export const GiB = 1024 * MiB;
 
 export interface BackupJobSpec {
+  readonly excludesPaths?: true;
   readonly storage: string;
   /** The first start, relative to the start of the simulation. */
   readonly afterMs: number;

@@ -31,6 +31,7 @@ import {
   withNodeSettings,
 } from '../config/node-settings.ts';
 import type { Obstacle } from '../model/run/obstacle.ts';
+import type { GuestFacts } from '../model/guests/guest.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -198,6 +199,8 @@ export interface MachinePatchStage {
   concludeFailure?(step: MachineStep, code: PauseError['code'] | undefined, context: RunContext): Promise<FailureConclusion>;
   /** Returns true if another task, such as a backup, has kept the machine locked for longer than a step waits. */
   hasLockWaitTimedOut?(step: MachineStep, context: RunContext): boolean;
+  /** Returns the lock that another program holds on the guest, if one can be read. */
+  readForeignLock?(guest: GuestFacts, context: RunContext): Promise<string | undefined>;
   /** Returns what worked on a Linux machine before it was patched. It is compared again before each further node and at the end. */
   getHealthBaseline?(machinePlan: MachinePlan, context: RunContext): MachineBaseline | undefined;
   /** Returns the probes that the final check of the run applies to a successfully patched device that has no such baseline. */

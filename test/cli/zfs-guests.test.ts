@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GiB, type GuestSpec } from '../../sim/world/spec.ts';
 import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
+import { publishPackages } from '../../sim/packages/apt.ts';
 
 const replicated = { replicas: { pve2: { ageMs: 60_000 } } };
 
@@ -90,6 +91,22 @@ test('reports a snapshot that a broken replication job still needs after three d
   assert.doesNotMatch(program.log, /--force/);
   assert.equal(guest.snapshots.length, 1);
 });
+
+for (const fault of ['fails', 'is stuck'])
+  test(`falls back to the backup after two snapshots while replication ${fault}`, async () => {
+    const spec = fault === 'fails' ? { replicas: { pve2: { error: 'no such pool' } } } : replicated;
+    const { site, program, guest } = await createSite(spec, 'snapshot: if-possible, backup: usb');
+    if (fault === 'is stuck') guest.replicatesUntilMs = Date.UTC(2026, 2, 5);
+    const system = guest.inside ?? assert.fail();
+    for (const name of ['a1', 'a2', 'a3']) {
+      publishPackages(system, [{ name, from: '1', to: '2' }]);
+      await site.passNights();
+    }
+    assert.deepEqual([system.apt.installed.get('a3'), guest.snapshots.length, program.log.includes('usb:backup/')], ['2', 2, true]);
+    assert.match((await program.calls(['status'])).out, /copy not deleted.*pvesr status/s);
+    await site.passNights();
+    assert.equal(guest.snapshots.length, fault === 'fails' ? 2 : 0);
+  });
 
 test("names another tool's newer snapshot instead of stopping the guest", async () => {
   const { site, program, guest, atUpgrade } = await createSite({});

@@ -11,6 +11,10 @@ function isAllowed(removed: string, name: string, more: Partial<PackageChange> =
 for (const [removed, added, expected] of [
   ['libzfs6linux', 'libzfs7linux', true],
   ['libssl3', 'libssl3t64', true],
+  ['libldap-2.5-0', 'libldap2', true],
+  ['libhdf5-103-1', 'libhdf5-310', true],
+  ['libsgutils2-1.46-2', 'libsgutils2-1.48', true],
+  ['libhdf5-103-1', 'libhdf4-0', false],
   ['libfuse3-3', 'libfuse3-4', true],
   ['libboost-thread1.74.0', 'libboost-thread1.83.0', true],
   ['libcurl3-gnutls', 'libcurl3t64-gnutls', true],

@@ -46,6 +46,7 @@ export async function simulateSnapshotDelete(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
+  if (process.world.corosync.quorate(process.node)) guest.refusedDeletions.add(name);
   const refusalCode = failIfGuestActionRefused(process, guest, 2);
   if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
@@ -53,6 +54,7 @@ export async function simulateSnapshotDelete(
   const waitingJob = listSyncTimesMs(process, guest).findIndex((atMs) => atMs <= (guest.replicationBaseLostAtMs ?? 0));
   if (waitingJob !== -1 && options['force'] === undefined)
     return process.fail(255, `snapshot '${name}' needed by replication job '${guest.vmid}-${waitingJob}' - run replication first`);
+  guest.refusedDeletions.delete(name);
   const isIncomplete = guest.incomplete.has(name);
   guest.incomplete.set(name, 'delete');
   if (isIncomplete && options['force'] === undefined) {

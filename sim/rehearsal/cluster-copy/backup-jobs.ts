@@ -4,12 +4,12 @@ import type { Plan } from '../../../src/model/plan/plan.ts';
 import type { WorldSpec } from '../../world/spec.ts';
 
 export function addBackupJobsToWorld(world: WorldSpec, { backupJobs, takenAtMs }: Plan): WorldSpec {
-  const specs = backupJobs?.map(({ storage = 'local', schedule, node, vmids, nextRunAtMs }) => ({
+  const specs = backupJobs?.map(({ storage = 'local', schedule, node, vmids, nextRunAtMs, excludesPaths }) => ({
     storage,
     schedule,
     vmids,
     afterMs: Math.max(0, nextRunAtMs - takenAtMs),
-    ...omitUndefined({ node }),
+    ...omitUndefined({ node, excludesPaths }),
   }));
   return specs === undefined ? world : { ...world, backupJobs: specs };
 }

@@ -221,6 +221,7 @@ const backupJob = object<BackupJob>({
   storage: [optional(text), 'The storage that it writes to.'],
   node: [optional(text), 'The only node on which it runs.'],
   vmids: [list(number), 'The guests that it selects.'],
+  excludesPaths: [flag, 'True if it leaves out some files of containers.'],
 });
 
 const endedWorkloads = object<EndedWorkloads>({

@@ -103,6 +103,7 @@ const backupJobSchema = z.object({
   all: optionalJsonField(lenientBooleanSchema),
   exclude: optionalJsonField(lenientStringSchema),
   enabled: optionalJsonField(lenientBooleanSchema),
+  'exclude-path': z.unknown().optional(),
   'next-run': optionalJsonField(lenientNumberSchema),
 });
 
@@ -119,6 +120,7 @@ export const backupJobsQuery: Query<readonly ConfiguredBackupJob[]> = jsonQuery(
         schedule: toSingleLine(schedule, 128),
         nextRunAtMs: nextRunS * 1000,
         selection: parseSelection(job),
+        ...([job['exclude-path']].flat().some(Boolean) ? { excludesPaths: true as const } : {}),
         ...omitUndefined({ storage, node }),
       };
     }),

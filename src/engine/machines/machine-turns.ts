@@ -39,7 +39,7 @@ import { judgeTurn } from '../records/turn-result.ts';
 import { endRejectionsOfVerifiedGuest } from './end-rejections.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listTurnUpdates } from './turn-updates.ts';
 import { RestartQueue } from './restart-queue.ts';
-import { getMachineTurnScope } from '../../gates/backup-jobs.ts';
+import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, type LockedGuest } from './locked-guests.ts';
 import { readBackupWaitLimitMs, waitForBackupJobs } from '../safety/backup-job-gate.ts';
 import { catchTransientError } from '../steps/transient-errors.ts';
 
@@ -81,15 +81,23 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   };
   const records = machinePlans.length === 0 ? [] : await readRecordsBeforeRun(context);
   const listCounted = (): readonly string[] => listCountedFailures(machinePlans, stage, records, context);
+  const locked = new Map<MachinePlan, LockedGuest>();
   for (;;) {
-    const found = errors.length > 0 ? undefined : pickNextMachine(machinePlans, phase, [...running.keys()], max, listCounted(), context);
+    const unlocked = machinePlans.filter((machinePlan) => !locked.has(machinePlan));
+    const found = errors.length > 0 ? undefined : pickNextMachine(unlocked, phase, [...running.keys()], max, listCounted(), context);
+    const runningCount = running.size;
     if (found !== undefined && (await yieldToBackupJobs(found, running, context))) continue;
+    const lockedGuest = found === undefined || hasTurnBegun(found.node, context) ? undefined : await findLockedGuest(found, stage, context);
+    if (lockedGuest !== undefined) locked.set(lockedGuest.turn, lockedGuest);
+    // A turn that has ended during those queries may have failed.
+    if (lockedGuest !== undefined || running.size < runningCount) continue;
     const next = found !== undefined && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
     const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
     if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, { failed: true }, context);
     else if (next !== undefined) begin(next);
     else if (running.size > 0) await Promise.race(running.values());
-    else break;
+    else if (locked.size === 0 || errors.length > 0 || phase === 'before-nodes') break;
+    else await releaseOrSkipLockedGuests(locked, stage, context);
   }
   if (errors.length > 0) throw errors[0];
   const retry = `proxroll ${formatCommandWithScope('run', context.state())}`;
@@ -112,17 +120,34 @@ async function yieldToBackupJobs(
 ): Promise<boolean> {
   if (hasTurnBegun(next.node, context)) return false;
   const others = [...running.values()];
-  const estimateMs = estimateMachineTurn(next.steps).reduce((sum, { ms }) => sum + ms, 0);
-  const turn = { machine: next.node, scope: getMachineTurnScope(next, context.getClusterState()), estimateMs };
+  const turn = toPendingTurn(next, context);
   const limitMs = await readBackupWaitLimitMs(turn, context);
-  if (limitMs === 0) return running.size < others.length;
+  if (limitMs === 0) return false;
   if (others.length > 0) await Promise.race(others);
   else {
     await waitForBackupJobs(turn, limitMs, betweenMachines(context));
-    // If the cluster cannot be read now, the turn's first step waits for it and reports that.
-    await catchTransientError(async () => void (await context.refreshClusterState()));
+    await refreshAfterWait(context);
   }
   return true;
+}
+
+/** Removes the first guest that becomes free from `locked`, or skips them all. */
+async function releaseOrSkipLockedGuests(
+  locked: Map<MachinePlan, LockedGuest>,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<void> {
+  const free = await waitForAnyUnlock([...locked.values()], stage, context);
+  if (free === undefined) {
+    for (const guest of locked.values()) await skipMachine(guest.turn, describeLastingLock(guest), { failed: true }, context);
+    locked.clear();
+  } else locked.delete(free.turn);
+  await refreshAfterWait(context);
+}
+
+/** If the cluster cannot be read now, the next turn's first step waits for it and reports that. */
+async function refreshAfterWait(context: RunContext): Promise<void> {
+  await catchTransientError(async () => void (await context.refreshClusterState()));
 }
 
 /** Tells an operator who has paused the run ahead of a guest's update command or restart that the time for a rollback keeps running. */

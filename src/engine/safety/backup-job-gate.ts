@@ -11,6 +11,7 @@ import { getLocalShell, type RunContext } from '../run-context.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../steps/wait.ts';
 import { getTimeLeftMs } from './time-left.ts';
+import type { Config } from '../../config/schema.ts';
 
 interface BackupJobState {
   jobs: readonly TrackedBackupJob[];
@@ -43,7 +44,7 @@ function getState({ perRun }: RunContext): BackupJobState {
   return (perRun.backupJobs ??= { jobs: [], readAtMs: Number.NEGATIVE_INFINITY, busyAtMs: 0, waitedMs: 0 });
 }
 
-async function readTrackedJobs(context: RunContext): Promise<QueryResult<readonly TrackedBackupJob[]>> {
+export async function readTrackedJobs(context: RunContext): Promise<QueryResult<readonly TrackedBackupJob[]>> {
   const state = getState(context);
   const { clock } = context.runtime.ports;
   if (clock.elapsed() - state.readAtMs > maxJobListAgeMs || state.jobs.some(({ nextRunAtMs }) => nextRunAtMs <= clock.now())) {
@@ -73,7 +74,21 @@ export async function findBackupObstacle({ scope, estimateMs }: PendingTurn, con
 
 function getWaitLimitMs({ kind }: BackupObstacle, { estimateMs }: PendingTurn, context: RunContext): number {
   const maxWaitMs = kind === 'unknown' ? maxUnreadableWaitMs : minutesToMs(context.runtime.config.deadlines.drain);
-  return getRemainingWaitMs(getState(context).waitedMs, maxWaitMs, getTimeLeftMs(context) - estimateMs - marginMs);
+  return getRemainingWaitMs(getState(context).waitedMs, maxWaitMs, getSpareMs(estimateMs, context));
+}
+
+/** Returns the time after which work of this length no longer fits into the window or the run. */
+export function getSpareMs(estimateMs: number, context: RunContext): number {
+  return getTimeLeftMs(context) - estimateMs - marginMs;
+}
+
+/** A machine cannot be patched during its own backup, and the next run would meet the same job, so this wait may take a whole night. */
+export function getMaxRunningBackupWaitMs({ deadlines }: Config): number {
+  return 4 * minutesToMs(deadlines.drain);
+}
+
+export function hasMetRunningJob(context: RunContext): boolean {
+  return getState(context).busyAtMs > 0;
 }
 
 /** Returns how long the turn may wait, or 0 if it begins now. A wait that ends before the job starts would only bring the two closer. */

@@ -10,7 +10,11 @@ export interface BackupJob {
   /** If this is set, the job backs up only those of its guests that are on this node when it starts. */
   readonly node?: string;
   readonly vmids: readonly number[];
+  /** True if the job has `exclude-path`, so that its backups of containers lack some files. */
+  readonly excludesPaths?: true;
 }
+
+export const moveScheduleAdvice = "move either the backup job or proxroll's schedule and window, so that they do not overlap";
 
 export const backupJobsLabel = 'backup jobs that go first';
 

@@ -14,7 +14,10 @@ const notLibrary = /^lib(reoffice|obasis|renms|rewolf|reswan|pam-|nss-)|-(mod|mo
 const libraryName = /^(lib.{1,80}?)-?\d[\d.]{0,20}(?:t64|v5|[a-z])?(linux|-gnutls|-openssl|-minimal|-stdlib)?(:\w+)?$/;
 
 function stripAbiVersion(name: string): string | undefined {
-  return notLibrary.test(name) ? undefined : libraryName.exec(name)?.slice(1).join(' ');
+  const [, stem, ...suffixes] = libraryName.exec(name) ?? [];
+  if (stem === undefined || notLibrary.test(name)) return undefined;
+  // Some names have the upstream release before the ABI version, as in `libldap-2.5-0`.
+  return [stem.replace(/-\d[\d.]*$/, ''), ...suffixes].join(' ');
 }
 
 /** Returns the newly installed package whose name differs from that of the removed library only in its ABI version. */

@@ -53,7 +53,7 @@ import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { selectTargets } from './select-targets.ts';
 import { getSharedSettingKey } from '../../config/schedules.ts';
 import { readPatchHistory, type PatchHistory } from './withhold-updates.ts';
-import { findLastLockWait } from './steps/guest-lock.ts';
+import { findLastLockWait, readForeignLock } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
 import { readUsedReservationBytes, readZfsSnapshotsOfStep } from './rollback/zfs-volumes.ts';
@@ -199,6 +199,7 @@ export function createOsPatchingStage(
     },
     concludeFailure: concludeGuestFailure,
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
+    readForeignLock,
     getHealthBaseline: getRecordedBaseline,
     afterFailure: async (step, context) => [
       ...describeKeptGuestSnapshot(step, context, await readZfsSnapshotsOfStep(step, context)),

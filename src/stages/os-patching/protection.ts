@@ -15,6 +15,7 @@ import { hasExternalSnapshots } from '../../gates/zfs-rollback.ts';
 import { findSnapshotSpaceShortage } from './pool-check.ts';
 import { findEarlierSnapshotShortage } from './rollback/snapshot-shortage.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
+import { findCopyPileUp } from '../../gates/guest-copies.ts';
 
 export interface Protection {
   readonly snapshot: boolean;
@@ -43,6 +44,7 @@ export async function chooseProtection(
     (await findSnapshotObstacle(machine, cluster, runtime)) ??
     (await findFreezeHazard(guest, mounts, ['snapshot', settings.snapshot], cluster, runtime)) ??
     (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime)) ??
+    findSnapshotPileUp(machine, record) ??
     (typeof settings.backup === 'string' ? await findEarlierSnapshotShortage(record, runtime.ports.store) : undefined);
   if (settings.snapshot !== false && obstacle === undefined)
     return { snapshot: true, hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, cluster, runtime.ports.shell)) };
@@ -52,4 +54,13 @@ export async function chooseProtection(
     (await findFreezeHazard(guest, mounts, ['backup', settings.backup], cluster, runtime)) ??
     (await planBackup(guest, identity, settings.backup, cluster, runtime));
   return 'why' in backup ? backup : { ...unprotected, backup };
+}
+
+/** A guest that has no alternative keeps its snapshot in the plan, and its turn reports the pile-up. */
+function findSnapshotPileUp({ guest, settings }: MachineToPatch, record: MachineRecord | undefined): SkipReason | undefined {
+  const hasAlternative = settings.snapshot === 'if-possible' || (settings.snapshot !== false && typeof settings.backup === 'string');
+  if (!hasAlternative || guest?.config.known !== true) return undefined;
+  const { snapshots = [] } = guest.config.value;
+  const existing = record?.copies?.filter(({ name = '' }) => snapshots.includes(name)) ?? [];
+  return findCopyPileUp(existing, undefined) && { why: 'its earlier snapshots cannot be deleted' };
 }

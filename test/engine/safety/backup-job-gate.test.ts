@@ -110,3 +110,16 @@ test('names the job in the plan, and waits for it in a rehearsal', async () => {
   assert.match(`${out} ${err}`.replaceAll(/\s+/g, ' '), /waiting up to 2 h for the backup job "04:04" to local/);
   assert.match((await program.calls(['plan'])).out, /backup jobs that go first\n {2}"04:04" to local\n(?! {2}")/);
 });
+
+test('reboots a node after a job of six hours', async () => {
+  assert.match(await rebootNode('after: 1m', { time: '6h' }), /T\+06:.*reboot: started/);
+});
+
+test('names the job that keeps a node from its window', async () => {
+  const log = await run(`world: lone-node
+guests: { 101: { backup-time: 6h } }
+backup-jobs: [{ storage: nas, after: 1m }]
+config: { guests: { policy: shutdown }, time_zone: UTC, windows: ['sun 04:00-06:00'] }
+expect: { run: paused }`);
+  assert.match(log, /its backup job lasts longer than the run can wait.*move either the backup job/s);
+});

@@ -39,13 +39,14 @@ import { mib } from '../../../model/text/format.ts';
 import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
-import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
+import { findBackupFailureCause, findOwningRun, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
 import { getStepStartMs } from '../steps/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { deleteUnusedBackups, makeRoomForBackup } from './earlier-backups.ts';
+import { readTrackedJobs } from '../../../engine/safety/backup-job-gate.ts';
 
 export const backUpGuestHandler = defineMachineStep(
   // One limit is for another backup on the node, and one for this backup.
@@ -101,9 +102,23 @@ function listBackupsOrSkip(step: MachineStep, context: RunContext): Promise<read
   });
 }
 
-function findRecent(guest: GuestFacts, existing: readonly BackupVolume[], context: RunContext): BackupVolume | undefined {
-  const { config, ports } = context.runtime;
-  return findRecentBackup(guest, existing, { nodes: context.getClusterState().nodes, takenAtMs: ports.clock.now() }, config);
+/** A backup does not name its job, so none of the owner's counts for a container whose files a job may have left out. */
+async function findRecent(
+  step: MachineStep,
+  guest: GuestFacts,
+  existing: readonly BackupVolume[],
+  context: RunContext,
+): Promise<BackupVolume | undefined> {
+  const [{ config, ports }, { nodes, mayHaveBackupJobs }] = [context.runtime, context.getClusterState()];
+  const findAmong = (backups: readonly BackupVolume[]): BackupVolume | undefined =>
+    findRecentBackup(guest, backups, { nodes, takenAtMs: ports.clock.now() }, config);
+  const recent = findAmong(existing);
+  if (recent === undefined || guest.kind !== 'lxc' || mayHaveBackupJobs !== true) return recent;
+  const [jobs, { storage }] = [await readTrackedJobs(context), getPlannedBackup(step)];
+  const mayBePartial =
+    !jobs.known ||
+    jobs.value.some((job) => job.excludesPaths === true && job.vmids.includes(guest.vmid) && (job.storage ?? storage) === storage);
+  return mayBePartial ? findAmong(existing.filter((backup) => findOwningRun(backup) !== undefined)) : recent;
 }
 
 /** Returns vzdump's mode once it may start, and `undefined` if it has already been started or the guest has a recent backup. */
@@ -112,7 +127,7 @@ async function prepareBackup(step: MachineStep, context: RunContext): Promise<Ba
   if ((await readSystemdJobState(hostShell, backupUnitName(ref.vmid, context.state().run))).kind !== 'absent') return undefined;
   const existing = await listBackupsOrSkip(step, context);
   const current = await readGuest(step, context);
-  if (findRecent(current.guest, existing, context) !== undefined) return undefined;
+  if ((await findRecent(step, current.guest, existing, context)) !== undefined) return undefined;
   const obstacle = findObstacle(step, current, existing, context) ?? findEndlessRepetition(step, context);
   if (obstacle !== undefined) throw toSkip(createBackupFailure(step, 'was not started', obstacle));
   // The other task may have backed the guest up, moved it or filled the storage, so the attempt begins again.
@@ -182,7 +197,7 @@ async function probeBackup(step: MachineStep, context: RunContext): Promise<Step
   // A backup may take longer than `backups.newest` allows it to be old, but the run may also have been down for days since it ended.
   const stepAgeMs = measureAge(readTimeline(context), getStepStartMs(step, context)).ms;
   const isFresh = stepAgeMs <= 2 * minutesToMs(context.runtime.config.deadlines.drain);
-  const backup = findRecent((await readGuest(step, context)).guest, existing, context) ?? (isFresh ? made : undefined);
+  const backup = (await findRecent(step, (await readGuest(step, context)).guest, existing, context)) ?? (isFresh ? made : undefined);
   if (made !== undefined) await deleteUnusedBackups(step, existing, context);
   if (job.kind === 'succeeded') await removeSystemdJob(hostShell, unit, job.kind);
   if (backup !== undefined) return { yes: true, detail: backup.volume };

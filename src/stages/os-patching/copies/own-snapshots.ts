@@ -15,6 +15,7 @@ import {
   findRunOfSnapshot,
   guestSnapshotsQuery,
   guestSnapshotStateQuery,
+  isProxrollSnapshot,
   repairSnapshotArgv,
   isSnapshotNeededByReplication,
   wasDeletionRefusedForNow,
@@ -45,7 +46,7 @@ export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest
 /** A deletion can be left to the next run, so it is not worth a long wait. */
 export const maxSyncWaitForDeletionMs = 10 * 60_000;
 
-/** A replication job that never succeeds refuses every deletion, so the refusal of an older snapshot is reported before they pile up. */
+/** A replication job that never succeeds refuses every deletion, so a refusal is reported at this age, or once there is a second snapshot. */
 const maxQuietRefusalAgeMs = 60 * 3_600_000;
 
 /** A guest that somebody else has locked, or whose replication still needs the snapshot, is left for the next run. */
@@ -54,31 +55,36 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
   // An earlier process may have been interrupted during a deletion.
   let job = await finishJob(target, context);
   const before = await readLeftovers(target, name);
+  let isSyncStuck = false;
   // Only a forced deletion removes a half-deleted snapshot, and that can leave data behind.
   if (before.leftovers.kind === 'none') {
     if (before.isLocked) return;
     const { name: node } = hostShell.host;
-    await waitForRunningSyncs(
+    const waited = await waitForRunningSyncs(
       [{ vmid: guest.vmid, node }],
       { subject: node, purpose: 'optional', timeoutMs: maxSyncWaitForDeletionMs },
       context,
     );
+    isSyncStuck = waited === 'timed-out';
     await tracker.record(copy, 'deleting');
     job = await finishJob(target, context, deleteSnapshotArgv(guest, name));
   }
-  if (!(await runQuery(hostShell, guestSnapshotsQuery(guest))).includes(name)) return tracker.record(copy, 'gone');
+  const names = await runQuery(hostShell, guestSnapshotsQuery(guest));
+  if (!names.includes(name)) return tracker.record(copy, 'gone');
   const hasTried = context.state().copyChecks?.some((check) => check.copy.name === name && check.copy.state === 'deleting') === true;
   if (hasTried && (await readLeftovers(target, name)).leftovers.kind === 'repairable')
     await finishJob(target, context, repairSnapshotArgv(guest, name, 'unlock'));
   const { leftovers, isLocked } = await readLeftovers(target, name);
   const log = job.kind === 'failed' ? job.log : '';
-  const mayWait = wasDeletionRefusedForNow(log) && context.runtime.ports.clock.now() - copy.atMs < maxQuietRefusalAgeMs;
+  const isOnlySnapshot = names.filter(isProxrollSnapshot).length === 1;
+  const mayWait = wasDeletionRefusedForNow(log) && isOnlySnapshot && context.runtime.ports.clock.now() - copy.atMs < maxQuietRefusalAgeMs;
   if (leftovers.kind === 'none' && (isLocked || mayWait)) return;
   await tracker.record(copy, 'undeletable', {
     what: `could not be deleted: ${job.kind === 'failed' ? job.cause : "see the guest's task log in Proxmox VE"}`,
-    remedy: isSnapshotNeededByReplication(log)
-      ? `let that job succeed once, and the next run deletes the snapshot; on ${hostShell.host.name}: pvesr status`
-      : `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
+    remedy:
+      isSnapshotNeededByReplication(log) || (isSyncStuck && leftovers.kind === 'none')
+        ? `let that job succeed once, and the next run deletes the snapshot; on ${hostShell.host.name}: pvesr status`
+        : `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
   });
 }
 

@@ -15,6 +15,7 @@ import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { guestSnapshotStateQuery, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
 import { waitForSyncsBeforeStep } from '../../pve/migration/running-syncs.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
 
 interface LockWait {
   readonly lock: string;
@@ -35,8 +36,17 @@ type GuestLock = { readonly kind: 'none' | 'own' | 'unknown' } | { readonly kind
 async function readGuestLock({ node, guest }: MachineStep, context: RunContext): Promise<GuestLock> {
   if (guest === undefined) return { kind: 'none' };
   const host = context.hosts.get(node).through?.node;
-  const state = host && (await tryQuery(getLocalShell(context), guestSnapshotStateQuery(host.name, guest)));
-  if (state?.known !== true) return { kind: 'unknown' };
+  return host === undefined ? { kind: 'unknown' } : readLockOnNode({ ...guest, node: host.name }, context);
+}
+
+export async function readForeignLock(guest: GuestFacts, context: RunContext): Promise<string | undefined> {
+  const lock = await readLockOnNode(guest, context);
+  return lock.kind === 'foreign' ? lock.name : undefined;
+}
+
+async function readLockOnNode(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'node'>, context: RunContext): Promise<GuestLock> {
+  const state = await tryQuery(getLocalShell(context), guestSnapshotStateQuery(guest.node, guest));
+  if (!state.known) return { kind: 'unknown' };
   const { lock, unfinished } = state.value;
   if (lock === undefined) return { kind: 'none' };
   const isOwn = lock === 'rollback' || (lock.startsWith('snapshot') && unfinished.some(({ name }) => isProxrollSnapshot(name)));

@@ -21,6 +21,7 @@ import { freeSpaceHandler } from './apt-cache.ts';
 import { withHaHandBack } from './ha-restart.ts';
 import { withRollbackReadiness } from '../rollback/rollback-readiness.ts';
 import { maxSyncWaitForDeletionMs } from '../copies/own-snapshots.ts';
+import { getTimeLeftMs } from '../../../engine/safety/time-left.ts';
 
 const nonAptHandlers = Object.fromEntries(
   nonAptDistributions.flatMap((system) => [
@@ -29,11 +30,16 @@ const nonAptHandlers = Object.fromEntries(
   ]),
 ) as Readonly<Record<`${NonAptDistribution['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
 
+/** Proxmox VE can take a snapshot during a sync, so a stuck one must not use up the window. */
+const maxSyncWaitForSnapshotMs = 30 * 60_000;
+
 const sharedHandlers = {
   refresh: refreshMachinePackageListsHandler,
   'free-space': freeSpaceHandler,
   fetch: withPoolCheck(downloadMachinePackagesHandler),
-  snapshot: withGuestLockAndSync(withPoolCheck(takeSnapshotHandler)),
+  snapshot: withGuestLockAndSync(withPoolCheck(takeSnapshotHandler), {
+    sync: (_step, context) => Math.min(maxSyncWaitForSnapshotMs, getTimeLeftMs(context) / 4),
+  }),
   vzdump: backUpGuestHandler,
   upgrade: withPartialUpgradeResult(withPoolCheck(upgradeMachineHandler)),
   'update-app': withPoolCheck(runUpdateCommandHandler),

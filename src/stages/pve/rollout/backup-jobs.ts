@@ -3,14 +3,56 @@ import { includesWindowWait } from '../../../engine/journal/run-state.ts';
 import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { areGuestsDownForNode } from '../../../engine/safety/alert-gate.ts';
-import { findBackupObstacle, readBackupWaitLimitMs, waitForBackupJobs, type PendingTurn } from '../../../engine/safety/backup-job-gate.ts';
+import {
+  findBackupObstacle,
+  getMaxRunningBackupWaitMs,
+  getSpareMs,
+  hasMetRunningJob,
+  readBackupWaitLimitMs,
+  waitForBackupJobs,
+  type PendingTurn,
+} from '../../../engine/safety/backup-job-gate.ts';
 import { getNodeTurnScope, getRebootScope } from '../../../gates/backup-jobs.ts';
-import { formatBackupJob } from '../../../model/guests/backup-job.ts';
+import { formatBackupJob, moveScheduleAdvice } from '../../../model/guests/backup-job.ts';
 import { waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { readNodeTurnEstimateMs } from './time-budget.ts';
+import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
+import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 
 /** The usual time from the shutdown of a node's guests until its scheduler runs again. */
 const rebootMs = 5 * 60_000;
+
+/**
+ * Waits for a job that is running on the node itself, which no turn may interrupt.
+ *
+ * @throws PauseError that names the job as the cause, if the turn no longer fits behind it.
+ */
+export async function waitForJobOnNode(node: string, context: RunContext): Promise<void> {
+  const [cluster, { config, ports }] = [context.getClusterState(), context.runtime];
+  const hasTask = valueOrDefault(cluster.tasks, []).some((task) => task.node === node && task.type === 'vzdump');
+  if (cluster.mayHaveBackupJobs !== true || config.rollback !== undefined || (!hasTask && !hasMetRunningJob(context))) return;
+  const estimateMs = await readNodeTurnEstimateMs(node, context);
+  const turn = { machine: node, scope: { ...getRebootScope(node, cluster), storages: [] }, estimateMs };
+  const timeoutMs = Math.max(0, Math.min(getMaxRunningBackupWaitMs(config), getSpareMs(estimateMs, context)));
+  const onTimeout = (): never => {
+    const headline = `${node} was not started: its backup job lasts longer than the run can wait`;
+    const advice = `if that happens every time, ${moveScheduleAdvice}`;
+    if (config.windows.length > 0) throw createNextWindowPause(headline, `the job fills the window; ${advice}`, config, ports.clock.now());
+    throw new PauseError('check.blocked', {
+      headline,
+      evidence: 'the job is still running',
+      advice: (retry) => `${advice}; after the job: ${retry}`,
+    });
+  };
+  const poll = async (): Promise<PollResult<void>> =>
+    (await findBackupObstacle(turn, context))?.kind === 'running'
+      ? { waitingFor: `the backup job that is running on ${node}`, onTimeout }
+      : { value: undefined };
+  const notice = { subject: node, afterMs: 0, cleared: 'the backup job has ended, and the run continues' };
+  await waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 30_000, maxPollMs: 120_000, notice, poll }, betweenMachines(context));
+}
 
 /** Returns true if it has waited. */
 export async function yieldTurnToBackupJobs(node: string, context: RunContext): Promise<boolean> {

@@ -58,7 +58,7 @@ import { getInstalledPackages, withAddedPackages } from '../../../engine/journal
 import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/planning/approved-versions.ts';
-import { yieldRebootToBackupJobs, yieldTurnToBackupJobs } from './backup-jobs.ts';
+import { yieldRebootToBackupJobs, waitForJobOnNode, yieldTurnToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
 
 /**
@@ -244,6 +244,7 @@ export async function waitForChecksAndAlerts(node: string, outer: RunContext): P
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
   await assertEnoughTimeToPatchNode(node, context);
+  await waitForJobOnNode(node, context);
   await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForChecksAndAlerts(node, context);
   if (await yieldTurnToBackupJobs(node, context)) return planUpgradeWave(node, context);

@@ -11,6 +11,7 @@ import {
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { BackupServerTask } from '../../../../model/cluster/task.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
+import { moveScheduleAdvice } from '../../../../model/guests/backup-job.ts';
 
 /** The Proxmox VE task types for VM and container migrations. A task names only its source node, so any other node may be the target. */
 export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
@@ -37,13 +38,14 @@ export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope
         advice: 'wait for that migration to finish',
         passes: true,
       };
+    const mayRecur = task.type === 'vzdump' && cluster.mayHaveBackupJobs === true;
     return {
       severity: isBlocking ? 'blocker' : 'warning',
       subject: task.node,
       headline: `${task.type === 'vzdump' ? 'a backup' : `task ${task.type}`}${task.id === '' ? '' : ` of ${task.id}`} is running on ${task.node}`,
       evidence,
       advice: isBlocking
-        ? `wait for the task to finish, or stop it on ${task.node}`
+        ? `wait for the task to finish, or stop it on ${task.node}${mayRecur ? `; if that happens every time, ${moveScheduleAdvice}` : ''}`
         : `no action needed; ${task.node} is not being patched now`,
       ...(isBlocking ? { passes: true } : {}),
     };

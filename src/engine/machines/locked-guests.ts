@@ -1,0 +1,75 @@
+/**
+ * Keeps a locked guest from holding up the others. It goes to the end of its stage, and is then waited for as long as its turn still fits
+ * into the window and the run. The lock is usually that of a long backup.
+ */
+import { getMachineTurnScope } from '../../gates/backup-jobs.ts';
+import { moveScheduleAdvice } from '../../model/guests/backup-job.ts';
+import { getGuestCliTool, type GuestFacts } from '../../model/guests/guest.ts';
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { betweenMachines } from '../lifecycle/control-requests.ts';
+import type { RunContext } from '../run-context.ts';
+import type { MachinePatchStage } from '../runtime.ts';
+import { findBackupObstacle, getMaxRunningBackupWaitMs, getSpareMs, hasMetRunningJob } from '../safety/backup-job-gate.ts';
+import type { PendingTurn } from '../safety/backup-job-gate.ts';
+import { estimateMachineTurn } from '../safety/time-left.ts';
+import { minutesToMs } from '../steps/step-limits.ts';
+import { waitUntil, type PollResult } from '../steps/wait.ts';
+import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
+
+export interface LockedGuest {
+  readonly turn: MachinePlan;
+  readonly guest: GuestFacts;
+  readonly lock: string;
+  readonly isInBackupJob: boolean;
+  readonly sinceMs: number;
+}
+
+export function toPendingTurn(turn: MachinePlan, context: RunContext): PendingTurn {
+  return { machine: turn.node, scope: getMachineTurnScope(turn, context.getClusterState()), estimateMs: estimateTurnsMs([turn]) };
+}
+
+function estimateTurnsMs(turns: readonly MachinePlan[]): number {
+  return estimateMachineTurn(turns.flatMap(({ steps }) => steps)).reduce((sum, { ms }) => sum + ms, 0);
+}
+
+/** Reads the lock only if there is a sign of one. The steps of the turn wait for any other. */
+export async function findLockedGuest(turn: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<LockedGuest | undefined> {
+  const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === turn.steps[0]?.guest?.vmid);
+  if (guest === undefined || (guest.lock === undefined && !hasMetRunningJob(context))) return undefined;
+  const lock = await stage.readForeignLock?.(guest, context);
+  if (lock === undefined) return undefined;
+  const isInBackupJob = lock === 'backup' && (await findBackupObstacle(toPendingTurn(turn, context), context))?.kind === 'running';
+  return { turn, guest, lock, isInBackupJob, sinceMs: context.runtime.ports.clock.elapsed() };
+}
+
+/**
+ * Returns the first guest that becomes free, or `undefined` when the time is up.
+ *
+ * @throws PauseError or CancelRequestedError, only on request.
+ */
+export function waitForAnyUnlock(
+  locked: readonly LockedGuest[],
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<LockedGuest | undefined> {
+  const { config, ports } = context.runtime;
+  const endsMs = locked.map(
+    ({ sinceMs, isInBackupJob }) => sinceMs + (isInBackupJob ? getMaxRunningBackupWaitMs(config) : minutesToMs(config.deadlines.drain)),
+  );
+  // The machines of later stages need their time too.
+  const remaining = (context.state().plan?.machines ?? []).filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
+  const timeoutMs = Math.max(0, Math.min(Math.max(...endsMs) - ports.clock.elapsed(), getSpareMs(estimateTurnsMs(remaining), context)));
+  const poll = async (): Promise<PollResult<LockedGuest | undefined>> => {
+    for (const one of locked) if ((await stage.readForeignLock?.(one.guest, context)) === undefined) return { value: one };
+    return { waitingFor: `the task that has locked the guest (${locked[0]?.lock ?? ''})`, onTimeout: () => undefined };
+  };
+  const notice = { subject: locked[0]?.turn.node ?? '', afterMs: 60_000, cleared: 'a lock has ended, and the run continues' };
+  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 60_000, notice, poll }, betweenMachines(context));
+}
+
+export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): string {
+  if (isInBackupJob) return `its backup lasted longer than the run could wait; next: ${moveScheduleAdvice}`;
+  const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
+  return `it stayed locked (${lock}); next: make sure that no task is using it, then on ${guest.node}: ${unlock}`;
+}

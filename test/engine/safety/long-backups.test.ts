@@ -1,0 +1,73 @@
+/** Nightly runs at 03:00 beside a backup job that begins at 02:00. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildContainer, NightlySite, securityFix } from '../records/nightly-site.ts';
+
+const [hourMs, dayMs] = [3_600_000, 86_400_000];
+const window = "windows: ['mon-sun 03:00-05:00']";
+
+async function createSite(
+  hours: number,
+  config = '',
+  settings = 'snapshot: true',
+  job: { excludesPaths?: true } = {},
+): Promise<NightlySite> {
+  const guests = {
+    110: buildContainer('files', { pending: [securityFix] }, { backupMs: hours * hourMs }),
+    111: buildContainer('wiki', { pending: [securityFix] }, { backupMs: 60_000 }),
+  };
+  const site = await NightlySite.create(guests, `guests.patch: { all: { ${settings} } }\n${config}`);
+  const firstMs = Date.UTC(2026, 2, 2, 2);
+  const findNextStartMs = (atMs: number): number => firstMs + (Math.floor((atMs - firstMs) / dayMs) + 1) * dayMs;
+  site.program.world.backupJobs.add({ storage: 'usb', findNextStartMs, ...job });
+  return site;
+}
+
+function listPatched({ program }: NightlySite): readonly number[] {
+  return program.world.guests.all.flatMap(({ vmid, inside }) =>
+    inside?.apt.installed.get(securityFix.name) === securityFix.to ? vmid : [],
+  );
+}
+
+async function readStatus({ program }: NightlySite): Promise<string> {
+  return (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+}
+
+test('a backup that fills the window costs only its guest, and is reported once', async () => {
+  const site = await createSite(3.2, window);
+  await site.passNights();
+  assert.deepEqual(listPatched(site), [111]);
+  assert.match(
+    await readStatus(site),
+    /Open problem of ct 110 \(files\): not patched.*its backup lasted longer.*move either the backup job/,
+  );
+  const count = site.messages.length;
+  await site.passNights();
+  assert.deepEqual(site.messages.slice(count), []);
+});
+
+test('patches a guest after its six-hour backup, and the other one first', async () => {
+  const site = await createSite(6);
+  await site.passNights();
+  assert.deepEqual(listPatched(site), [110, 111]);
+  assert.match(site.program.log, /ct 111 \(wiki\): done.*ct 110 \(files\): done/s);
+});
+
+test('a stale lock holds up no other guest', async () => {
+  const site = await createSite(0.1, window);
+  site.program.world.guest(110).lock = 'backup';
+  await site.passNights();
+  assert.deepEqual(listPatched(site), [111]);
+  assert.match(await readStatus(site), /it stayed locked \(backup\).*pct unlock 110/);
+});
+
+for (const [job, count] of [
+  [{}, 0],
+  [{ excludesPaths: true }, 2],
+] as const)
+  test(`makes ${count} backups after a job with ${JSON.stringify(job)}`, async () => {
+    const site = await createSite(0.1, '', 'backup: usb', job);
+    await site.passNights();
+    assert.deepEqual(listPatched(site), [110, 111]);
+    assert.equal(site.program.world.backups.all.filter(({ owner }) => owner !== 'user').length, count);
+  });
