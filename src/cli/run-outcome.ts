@@ -27,6 +27,7 @@ export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
     case 'needs-operator':
       return Exit.paused;
     case 'abandoned':
+      if (outcome.state.postponed !== undefined) return getPostponedRunExitCode(outcome.state);
       return outcome.state.temporaryChanges.length === 0 ? Exit.ok : Exit.paused;
     case 'busy':
       return Exit.busy;
@@ -37,6 +38,11 @@ export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
 
 export function getFinishedRunExitCode(state: Pick<RunState, 'nodesDone' | 'unhealthy'>): ExitCode {
   return hasRunFailures(state) ? Exit.incomplete : Exit.ok;
+}
+
+/** A run that has no plan has changed nothing, like one that was refused. */
+export function getPostponedRunExitCode({ plan }: RunState): ExitCode {
+  return plan === undefined ? Exit.blocked : Exit.incomplete;
 }
 
 /** Prints the outcome to stdout and returns the exit code. */

@@ -6,7 +6,7 @@ import type { Terminal } from '../report/terminal/terminal.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { CliActions, FollowRunResult } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
-import { getFinishedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
+import { getFinishedRunExitCode, getPostponedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
 import { markIfInterrupted } from '../engine/journal/outcome.ts';
@@ -122,6 +122,7 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
   const shown = markIfInterrupted(state, isRebootingLocally);
   if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown));
   else if (!isRebootingLocally) session.print(`\n${formatRunStatus(shown, state.lastAtMs, session.textOptions())}`);
+  if (state.phase === 'abandoned' && state.postponed !== undefined) return getPostponedRunExitCode(state);
   if (state.phase === 'paused' || (state.phase === 'abandoned' && state.temporaryChanges.length > 0)) return Exit.paused;
   if (state.refused !== undefined) {
     session.printNotice(`proxroll: the run was refused: ${state.refused}; for the next steps, run: proxroll status`);

@@ -241,6 +241,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return warning(`${event.subject}: ${event.headline}${event.advice === '' ? '' : `; next: ${event.advice}`}`);
     case 'run.paused':
       return { level: getPauseLevel(event), text: describePause(event, event.step) };
+    case 'work.postponed':
+      return warning(`the run ends early [${event.code}]: ${event.headline}; seen: ${event.evidence}; next: ${event.advice}`);
     case 'run.finished': {
       const remarks = event.after === undefined ? [] : listPostRunGuestNotices(event.after);
       const results = [
@@ -268,11 +270,12 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         return warning(
           `run cancelled${formatCaller(event)} for the rollback of ${event.handedOver}${downtime}${event.outstanding.length === 0 ? '' : `; unless that rollback undoes it, undo by hand: ${event.outstanding.join('; ')}`}${remaining}`,
         );
+      const verb = event.postponed === undefined ? `cancelled${formatCaller(event)}` : 'postponed';
       return event.outstanding.length === 0
-        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone${downtime}${remaining}`)
+        ? warning(`run ${verb}: all temporary changes are undone${downtime}${remaining}`)
         : {
             level: 'err',
-            text: `run cancelled${formatCaller(event)}${downtime}; undo by hand: ${event.outstanding.join('; ')}${remaining}`,
+            text: `run ${verb}${downtime}; undo by hand: ${event.outstanding.join('; ')}${remaining}`,
           };
     }
     default:

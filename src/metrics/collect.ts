@@ -286,6 +286,7 @@ const resultLabels: Readonly<Record<RunOutcome, RunResult>> = {
   incomplete: 'incomplete',
   cancelled: 'abandoned',
   refused: 'abandoned',
+  postponed: 'abandoned',
 };
 
 export function buildRunMetrics(journaled: RunState, isRunActive: boolean): RunMetrics {

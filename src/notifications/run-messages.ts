@@ -6,7 +6,7 @@ import { listPostRunGuestNotices, type PostRunGuestCheck } from '../model/guests
 import { describeTemporaryChange } from '../model/run/temporary-change.ts';
 import type { Alarm, NotificationFact, NotificationMessage } from '../model/notifications/message.ts';
 import { countSecurityUpdates } from '../model/packages/package-set.ts';
-import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode } from '../model/run/pause.ts';
+import { describePauseWaitCondition, getPauseCodeProperties, type PauseCode, type Postponement } from '../model/run/pause.ts';
 import { formatCephDaemons } from '../model/cluster/ceph.ts';
 import { listPlannedCephRestarts } from '../model/plan/step.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';
@@ -131,6 +131,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
     case 'run.abandoned':
       // A run that was not allowed to start is reported by a separate notification, which does not reach those who await its end.
       if (event.refused !== undefined && event.outstanding.length === 0 && state.resumes + state.pauses.length === 0) return undefined;
+      if (event.postponed !== undefined) return buildPostponedMessage(state, event.postponed, event.outstanding, at);
       if (event.handedOver !== undefined) return buildHandoverMessage(state, event.handedOver, event.outstanding, at);
       return {
         ...getNotificationRunFields(state, at),
@@ -150,6 +151,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       };
     case 'run.resumed':
       return event.handover === undefined ? buildResumedRebootMessage(state, at) : undefined;
+    case 'work.postponed':
     case 'guests.probed':
     case 'run.began':
     case 'steps.planned':
@@ -384,6 +386,30 @@ function buildHandoverMessage(state: RunState, node: string, outstanding: readon
     text: outstanding.length === 0 ? '' : `The rollback undoes the changes that keep ${node} out of service. Undo any others by hand.`,
     facts: toNotificationFacts(
       ...outstanding.map((text): NameValuePair => ['still in place', text]),
+      ...listMachineResultNotificationFacts(state),
+    ),
+  };
+}
+
+function buildPostponedMessage(
+  state: RunState,
+  { code, evidence, advice }: Postponement,
+  outstanding: readonly string[],
+  atMs: number,
+): NotificationMessage {
+  return {
+    ...getNotificationRunFields(state, atMs),
+    kind: 'abandoned',
+    severity: outstanding.length === 0 && !hasRunFailures(state) ? 'warning' : 'error',
+    outcome: formatRunOutcome(state),
+    text: ['the run has ended, and the timer will try its remaining work again', ...formatGuestDowntimes(state)]
+      .map((text) => `${capitalizeSentence(text)}.`)
+      .join(' '),
+    code,
+    facts: toNotificationFacts(
+      ['seen', evidence],
+      ['if it lasts', advice],
+      ...outstanding.map((text): NameValuePair => ['undo by hand', text]),
       ...listMachineResultNotificationFacts(state),
     ),
   };

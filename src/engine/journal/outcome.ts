@@ -9,7 +9,9 @@ type EndedTurn = Omit<MachinePatchOutcome, 'atMs'>;
 type TurnFacts = Pick<RunState, 'unhealthy' | 'manualNode' | 'drainedAtMs'>;
 type FailureFacts = Pick<RunState, 'nodesDone' | 'unhealthy'>;
 
-export function getRunOutcome(state: FailureFacts & Pick<RunState, 'phase' | 'paused' | 'refused' | 'isInterrupted'>): RunOutcome {
+export function getRunOutcome(
+  state: FailureFacts & Pick<RunState, 'phase' | 'paused' | 'refused' | 'postponed' | 'isInterrupted'>,
+): RunOutcome {
   switch (state.phase) {
     case 'running':
       return state.isInterrupted === true ? 'interrupted' : 'running';
@@ -18,6 +20,7 @@ export function getRunOutcome(state: FailureFacts & Pick<RunState, 'phase' | 'pa
     case 'finished':
       return hasRunFailures(state) ? 'incomplete' : 'finished';
     case 'abandoned':
+      if (state.postponed !== undefined) return 'postponed';
       return state.refused === undefined ? 'cancelled' : 'refused';
     default:
       return state.phase satisfies never;

@@ -300,6 +300,11 @@ function reduceEvent(
         ...(state.announcedReboot === undefined ? {} : { announcedReboot: undefined }),
       };
     }
+    case 'work.postponed': {
+      const { type, step, ...postponed } = event;
+      if (step !== undefined && showsStepHadNoEffect(event.code, steps.get(step))) holdStepWithoutEvents(steps, step, true);
+      return { postponed };
+    }
     case 'run.finished':
       return {
         phase: 'finished',
@@ -310,11 +315,12 @@ function reduceEvent(
     case 'run.abandoned':
       return {
         phase: 'abandoned',
+        // A person may have cancelled the run meanwhile.
+        ...((state.postponed ?? event.postponed) === undefined ? {} : { postponed: event.postponed }),
         warnings: listLastingWarnings(state),
         pauses: closeOpenPauses(state, findEndOfCancelledPauseMs(paused?.atMs ?? at, listStepStartsMs(state), at)),
         ...omitUndefined({
           refused: event.refused,
-          postponed: event.postponed,
           handedOver: event.handedOver,
           unfinished: event.unfinished,
           unhealthy: event.unhealthy,

@@ -86,8 +86,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly cves?: readonly MachineCveResult[];
   /** The reason why the run's plan was not allowed to start, if the run ended for that reason. */
   readonly refused?: string;
-  /** Set if the run has ended at an obstacle, and left the rest of its work to a later one. */
-  readonly postponed?: Postponement;
+  /** Set if the run ends or has ended at an obstacle, and leaves the rest of its work to a later one. */
+  readonly postponed?: Postponement | undefined;
   /** The node whose rollback has ended this run. */
   readonly handedOver?: string;
   /** The rollback that is taking over from this run. It has done so once `handedOver` is set. */

@@ -1,10 +1,10 @@
-/** Ends a run that was cancelled, refused or replaced by a rollback. */
+/** Ends a run that was cancelled, refused, postponed or replaced by a rollback. */
 import { runQuery } from '../../clients/core/query.ts';
 import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { finishCancelledTurns } from '../machines/cancelled-turns.ts';
-import type { TemporaryChange } from '../../model/run/temporary-change.ts';
+import { describeTemporaryChange, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import { getHostShell, type RunContext } from '../run-context.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
@@ -28,6 +28,8 @@ import { executeStep } from '../steps/execute-step.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
+import { needsUndo } from '../../gates/postponement.ts';
+import { PauseError, type Postponement } from '../../model/run/pause.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -40,13 +42,39 @@ export async function revertAndAbandonRun(context: RunContext, refusal?: string)
   const by = await readPauseOrCancelRequestUser(store);
   const refused = refusal ?? (await readRefusalReason(store));
   await (refused === undefined ? sendControlRequest(store, 'cancel', by) : sendRefusal(store, refused));
-  const revertChanges = async (): Promise<void> => {
-    await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().temporaryChanges), context, 'stop');
-    await executeRevertSteps(planLateLrmStarts(context.state().temporaryChanges, context), context, 'stop');
-  };
-  await windDownRun(revertChanges, context);
+  await windDownRun(() => revertAllChanges(context), context);
   await recordEndOfRun(await checkHealthAfterCancellation(context), omitUndefined({ by, refused }), context);
   await clearControlRequest(store);
+}
+
+async function revertAllChanges(context: RunContext): Promise<void> {
+  await executeRevertSteps(context.runtime.stages.nodes.planRevertSteps(context.state().temporaryChanges), context, 'stop');
+  await executeRevertSteps(planLateLrmStarts(context.state().temporaryChanges, context), context, 'stop');
+}
+
+/**
+ * Ends a run whose work has been postponed.
+ *
+ * @throws PauseError if a temporary change cannot be undone, ProcessStoppedError or CancelRequestedError.
+ */
+export async function endPostponedRun(postponed: Postponement, context: RunContext): Promise<void> {
+  const ending = asCancelled(context);
+  await windDownRun(() => revertAllChanges(context), ending);
+  const remaining = context.state().temporaryChanges.filter(needsUndo);
+  if (remaining.length > 0)
+    throw new PauseError('undo.failed', {
+      headline: `the run cannot undo all of its changes after this obstacle: ${postponed.headline}`,
+      evidence: remaining.map(describeTemporaryChange).join('; '),
+      advice: 'to see why: proxroll status; fix that, then: proxroll resume',
+    });
+  const damaged = await checkHealthAfterCancellation(ending);
+  await throwIfPauseOrCancelRequested('the run has undone its temporary changes', context);
+  await recordEndOfRun(damaged, { postponed }, ending);
+}
+
+/** To its own steps, the run then looks cancelled, which keeps them from making another attempt. */
+function asCancelled(context: RunContext): RunContext {
+  return { ...context, readControlRequest: () => Promise.resolve('stop') };
 }
 
 /**
@@ -62,8 +90,7 @@ export async function endRunForRollback({ rollback, plan, by }: RollbackHandover
     .flatMap((step) => (step.kind === 'reject' ? [{ ...step, id: `handover/${node}/reject` }] : []));
   await context.record({ type: 'steps.planned', wave: 'handover', steps: rejections });
   for (const step of rejections) await executeStep(step, context);
-  // To its own steps, the run looks cancelled, which keeps them from making another attempt.
-  const ending: RunContext = { ...context, readControlRequest: () => Promise.resolve('stop') };
+  const ending = asCancelled(context);
   const revertChanges = async (): Promise<void> => {
     await executeRevertSteps(planRevertStepsAtHandover(rollback, context), context, 'stop-or-pause');
     await executeRevertSteps(
@@ -104,7 +131,7 @@ async function windDownRun(revertChanges: () => Promise<void>, context: RunConte
 
 async function recordEndOfRun(
   damaged: readonly HealthProblem[],
-  cause: Pick<RunEventPayload<'run.abandoned'>, 'by' | 'refused' | 'handedOver'>,
+  cause: Pick<RunEventPayload<'run.abandoned'>, 'by' | 'refused' | 'postponed' | 'handedOver'>,
   context: RunContext,
 ): Promise<void> {
   const unfinished = [
@@ -112,7 +139,7 @@ async function recordEndOfRun(
     ...damaged.map(({ subject, problem }) => ({ node: subject, left: [problem] })),
   ];
   await endAllDisruptions(context, 'cancelled');
-  await runHooksAfterRun(cause.refused === undefined ? 'cancelled' : 'failed', context);
+  await runHooksAfterRun((cause.refused ?? cause.postponed) === undefined ? 'cancelled' : 'failed', context);
   const [nodes] = await Promise.all([context.runtime.stages.nodes.listFinalNodeProblems(context), removeFinishedUnits(context)]);
   const unhealthy = [...damaged, ...nodes];
   for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });

@@ -7,7 +7,7 @@ import type { RunTrigger } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
-import { PauseError } from '../../model/run/pause.ts';
+import { PauseError, type Postponement } from '../../model/run/pause.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { HostRegistry } from '../host-registry.ts';
@@ -20,7 +20,7 @@ import { convertErrorToPause } from '../steps/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from './cluster-lock.ts';
 import { RunStartRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
-import { endRunForRollback, revertAndAbandonRun } from './abandon-run.ts';
+import { endPostponedRun, endRunForRollback, revertAndAbandonRun } from './abandon-run.ts';
 import { executeRevertSteps } from './revert-changes.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
@@ -33,6 +33,7 @@ import { withUndrainAdvice } from './undrain-request.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
+import { postponeIfHarmless } from './postpone-run.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -44,7 +45,7 @@ type RunEnding =
   | { readonly kind: 'finished' | 'paused'; readonly state: RunState }
   /** The local node is shutting down for its reboot. The next process continues the run. */
   | { readonly kind: 'leaving'; readonly state: RunState }
-  /** The run was cancelled, and its temporary changes were reverted as far as possible. */
+  /** The run was cancelled or postponed, and its temporary changes were reverted as far as possible. */
   | { readonly kind: 'abandoned'; readonly state: RunState }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   | { readonly kind: 'busy'; readonly holder: string }
@@ -136,6 +137,7 @@ export async function executeRun(
       await endRunForRollback(journal.state.handover, context);
       return { kind: 'abandoned', state: journal.state };
     }
+    if (journal.state.postponed !== undefined) return await finishPostponement(journal.state.postponed, context);
     if (from !== 'beginning') await runtime.stages.nodes.recordHaActivity(context);
     await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
     await runtime.stages.nodes.recordHaActivity(context, true);
@@ -199,8 +201,11 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   if (error instanceof ProcessStoppedError && error.step !== undefined && (await isOwnNodeRebooting(error.step, context)))
     return { kind: 'leaving', state: journal.state };
   if (error instanceof CancelRequestedError) return finishCancellation(context);
-  const pause = convertErrorToPause(error, context);
-  if (pause === undefined) throw error;
+  const cause = convertErrorToPause(error, context);
+  if (cause === undefined) throw error;
+  const pause = await postponeIfHarmless(cause, context);
+  if (!(pause instanceof PauseError))
+    return finishPostponement(pause, context).catch((failure: unknown) => handleInterruption(failure, context, journal));
   const isCancelRequested = async (): Promise<boolean> => (await context.readControlRequest()) === 'stop';
   await context.runtime.stages.nodes.recordHaActivity(context);
   await context.record({
@@ -225,6 +230,11 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
   return { kind: 'paused', state: journal.state };
+}
+
+async function finishPostponement(postponed: Postponement, context: RunContext): Promise<RunExecutionResult> {
+  await endPostponedRun(postponed, context);
+  return { kind: 'abandoned', state: context.state() };
 }
 
 /**

@@ -70,7 +70,10 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
     }
     // An outcome with a state may belong to an earlier run that only had to be cleaned up. The start then still awaits its run.
     if (!('state' in outcome)) await endScheduleTurn(ports.store);
-    if (outcome.kind === 'wait-cancelled' || (outcome.kind === 'abandoned' && outcome.state.handedOver === undefined))
+    if (
+      outcome.kind === 'wait-cancelled' ||
+      (outcome.kind === 'abandoned' && (outcome.state.handedOver ?? outcome.state.postponed) === undefined)
+    )
       for (const start of await dropWaitingStarts(runtime)) options.onMissedStart?.(start);
     return { ...outcome, ...omitUndefined({ schedule: schedule?.name }) };
   } finally {

@@ -22,6 +22,8 @@ import {
 } from './step-execution.ts';
 import type { StepProbeResult } from './step-handler.ts';
 import { catchTransientError, isTransientError, StepNotAllowedError, StepNotStartedError } from './transient-errors.ts';
+import { isStepOfKind } from '../machines/turn-progress.ts';
+import { retryAfterOutage } from './outage-retry.ts';
 
 type StepProgress = StepSituation['progress'];
 type StepSuccess = Extract<StepProbeResult, { yes: true }>;
@@ -38,12 +40,19 @@ const maxWaitWithoutRecheckMs = 60_000;
  * @param remembered - What the handler's `remember` has already returned, if the caller relies on the step acting on exactly that.
  * @throws PauseError, ProcessStoppedError, CancelRequestedError or DiskFullError.
  */
-export async function executeStep(
+export function executeStep(
   step: Step,
   context: RunContext,
   recheck: Recheck = () => Promise.resolve(),
   remembered?: StepCrashRecoveryData,
 ): Promise<void> {
+  const attempt = (): Promise<void> => executeOnce(step, context, recheck, remembered);
+  return isStepOfKind(step, 'refresh', 'fetch')
+    ? attempt().catch((error: unknown) => retryAfterOutage(error, attempt, step, context))
+    : attempt();
+}
+
+async function executeOnce(step: Step, context: RunContext, recheck: Recheck, remembered?: StepCrashRecoveryData): Promise<void> {
   const state = context.state().steps.get(step.id);
   if (state?.status === 'done') return;
   const execution = createStepExecution(step, context);

@@ -26,6 +26,7 @@ export function createUnresponsiveHostPause(host: string, error: Error, suffix: 
       headline: `${headline}${suffix}`,
       evidence: error.message,
       advice: (retry) => `${advice}, then: ${retry}`,
+      suspects: [host],
     },
     { cause: error },
   );

@@ -306,6 +306,8 @@ export type RunEvent =
       readonly by?: string;
       readonly votes?: QuorumVotes;
     })
+  /** From here on, the run only undoes its temporary changes, and then ends with `run.abandoned`. */
+  | (Postponement & { readonly type: 'work.postponed'; readonly step?: StepId })
   /** `after` describes where the guests ended up, and `unhealthy` lists what the final health check found. */
   | {
       readonly type: 'run.finished';

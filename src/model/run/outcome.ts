@@ -5,8 +5,19 @@
  * - `drained`: the run has emptied a node for manual maintenance, and nothing has gone wrong since.
  * - `incomplete`: the run reached its end, but a machine failed or something was unhealthy at the final check.
  * - `refused`: the run ended because its plan was not allowed to start.
+ * - `postponed`: the timer's run ended at an obstacle, and has left the rest of its work to a later one.
  */
-export const runOutcomes = ['running', 'interrupted', 'paused', 'drained', 'finished', 'incomplete', 'cancelled', 'refused'] as const;
+export const runOutcomes = [
+  'running',
+  'interrupted',
+  'paused',
+  'drained',
+  'finished',
+  'incomplete',
+  'cancelled',
+  'refused',
+  'postponed',
+] as const;
 export type RunOutcome = (typeof runOutcomes)[number];
 
 /**

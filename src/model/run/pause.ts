@@ -8,35 +8,37 @@ interface PauseTraits {
   readonly affectsWholeRun?: true;
   /** True if the node could not be drained. The configuration may let the run continue without that node. */
   readonly stuck?: true;
+  /** True if the cause is in itself no sign of damage, so that a timer's run may end instead of pausing. */
+  readonly isObstacle?: true;
   /** The severity of the notification, which defaults to `error`. */
   readonly severity?: 'info' | 'warning';
 }
 
 /** This table lists every pause code. `proxroll explain` documents each of them. */
 const traitsByPauseCode = {
-  'check.blocked': { gate: true },
-  'refresh.failed': {},
-  'fetch.failed': {},
-  'plan.moved': { gate: true },
-  'maintenance.deadline': {},
+  'check.blocked': { gate: true, isObstacle: true },
+  'refresh.failed': { isObstacle: true },
+  'fetch.failed': { isObstacle: true },
+  'plan.moved': { gate: true, isObstacle: true },
+  'maintenance.deadline': { isObstacle: true },
   'first-node.done': { severity: 'warning' },
-  'drain.no-target': { stuck: true },
-  'drain.refused': { stuck: true },
-  'drain.deadline': { stuck: true },
+  'drain.no-target': { stuck: true, isObstacle: true },
+  'drain.refused': { stuck: true, isObstacle: true },
+  'drain.deadline': { stuck: true, isObstacle: true },
   'guest.lost': {},
   'guest.unresponsive': {},
-  'protect.failed': {},
+  'protect.failed': { isObstacle: true },
   'ceph.restart': {},
   'upgrade.failed': {},
   'upgrade.deadline': {},
   'upgrade.incomplete': {},
-  'hook.failed': { gate: true },
-  'guard.failed': {},
-  'trial.failed': { gate: true },
+  'hook.failed': { gate: true, isObstacle: true },
+  'guard.failed': { isObstacle: true },
+  'trial.failed': { gate: true, isObstacle: true },
   'rollback.failed': {},
   'certificate.failed': {},
-  'reboot.unsafe': { gate: true },
-  'reboot.refused': {},
+  'reboot.unsafe': { gate: true, isObstacle: true },
+  'reboot.refused': { isObstacle: true },
   'reboot.deadline': {},
   'reboot.old-kernel': {},
   'node.drained': { severity: 'info' },
@@ -45,15 +47,16 @@ const traitsByPauseCode = {
   'rejoin.kernel-error': {},
   'node.kernel-error': { gate: true },
   'canary.failed': {},
-  'canary.not-tried': {},
+  'canary.not-tried': { isObstacle: true },
   'return.deadline': {},
   'return.failed': {},
   'clean-up.failed': {},
-  'balancer.failed': {},
-  'host.silent': {},
-  'foreign.unparsable': {},
+  'undo.failed': {},
+  'balancer.failed': { isObstacle: true },
+  'host.silent': { isObstacle: true },
+  'foreign.unparsable': { isObstacle: true },
   'window.closed': { affectsWholeRun: true, severity: 'warning' },
-  'run.deadline': { affectsWholeRun: true, severity: 'warning' },
+  'run.deadline': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
   'lock.lost': { affectsWholeRun: true },
   'service.killed': { affectsWholeRun: true },
   'cluster.unready': { affectsWholeRun: true },
@@ -84,6 +87,8 @@ export interface PauseReason {
   readonly guestsDown?: readonly number[];
   /** The nodes whose lost storages caused the pause. If the user resumes the run, it does not wait for them again. */
   readonly unhealthyNodes?: readonly string[];
+  /** The machines that the cause shows to be down or unhealthy, whether or not the run has changed them. */
+  readonly suspects?: readonly string[];
   /** The problems behind the pause that the user may override with `proxroll resume --accept`. A plain `resume` does not override them. */
   readonly acceptable?: readonly AcceptableFinding[];
 }

@@ -179,6 +179,10 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
       'Old kernels, or packages that are no longer needed, could not be removed (`clean_up`). The machine itself is patched, and any guests that were moved off it have been moved back.',
     fix: 'Run `dpkg --audit` and `apt-get autoremove` on the machine, or set `clean_up: none`.',
   },
+  'undo.failed': {
+    means: 'A scheduled run had to end early, and could not undo all of its temporary changes. It patches nothing more.',
+    fix: 'Its warnings in `proxroll status` name the cause. Fix that and resume, which tries again, or cancel the run and undo the changes by hand.',
+  },
   'balancer.failed': {
     means: "ProxLB, or the HA manager's own balancer, could not be stopped or started.",
     fix: 'Run `systemctl status proxlb` on the node named in the pause message, or check that `/etc/pve` is writable: `pvecm status`.',

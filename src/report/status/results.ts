@@ -216,6 +216,8 @@ export function formatRunOutcome(state: RunState): string {
     case 'paused':
       return `paused: ${state.paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
+      if (state.postponed !== undefined)
+        return [`postponed: ${state.postponed.headline}`, ...describeProblems(state), ...describeCompletedWork(rows, state)].join(', ');
       if (getRunOutcome(state) === 'refused') return [`refused: ${state.refused ?? ''}`, ...describeProblems(state)].join(', ');
       return ['cancelled', ...describeProblems(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
     case 'finished': {
@@ -312,8 +314,8 @@ export function formatRunMetadata({
   readonly outcome: RunOutcome;
   readonly scheduleName?: string | undefined;
 }): string {
-  const end =
-    outcome === 'drained' ? 'last event' : { running: 'last event', paused: 'paused', finished: 'finished', abandoned: 'cancelled' }[phase];
+  const abandoned = outcome === 'postponed' ? 'ended' : 'cancelled';
+  const end = outcome === 'drained' ? 'last event' : { running: 'last event', paused: 'paused', finished: 'finished', abandoned }[phase];
   const part = `${scheduleName === undefined ? '' : `, schedule ${scheduleName}`}${formatRunScope({ only, targets })}`;
   return `began ${formatDateTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}, ${end} ${formatDateTime(lastAtMs)}, on ${node}, proxroll ${version}${part}`;
 }

@@ -11,7 +11,7 @@ import { formatGuestDowntimes } from '../run-report/guest-downtime.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTemporaryChanges, buildTemporaryChangesJson } from './temporary-changes.ts';
 import { buildMachineStatusRows, listEvacuationMoves, listMachineOutcomes, type MachineStatusRow } from './machine-rows.ts';
-import { truncateToWidth, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { truncateToWidth, wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
 import {
   listGuestsStoppedByRun,
@@ -94,10 +94,16 @@ export function formatRunStatus(
         ),
     ),
     ...formatPauseBlock(state, width),
+    ...formatPostponement(state, width),
     // The commands that undo the changes by hand would end the maintenance without any check. `proxroll changes` still lists them.
     ...(isPausedForMaintenance(state) ? [] : formatTemporaryChanges(state, width)),
     '',
   ].join('\n');
+}
+
+function formatPostponement({ phase, postponed }: RunState, width: number): readonly string[] {
+  if (phase !== 'abandoned' || postponed === undefined) return [];
+  return ['', ...wrapWithIndent('  seen: ', postponed.evidence, width), ...wrapAdvice('  next: ', postponed.advice, width)];
 }
 
 function formatProgressLines(
@@ -138,6 +144,7 @@ const outcomeColours: Readonly<Record<RunOutcome, TerminalColour>> = {
   incomplete: 'red',
   cancelled: 'bold',
   refused: 'red',
+  postponed: 'yellow',
 };
 
 export function getRunStatusColour(state: RunState): TerminalColour {

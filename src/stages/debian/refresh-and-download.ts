@@ -7,6 +7,8 @@ import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { removeSystemdJob, pollSystemdJob, buildPackageLockRetryResult, startSystemdJob, type SystemdJobState } from './systemd-job.ts';
 import { withAptPins } from '../../clients/apt/pins.ts';
+import { isRepositoryOutage } from '../../clients/apt/outages.ts';
+import { OutageError } from '../../engine/steps/outage-retry.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */
 type JobSuccessCallback<S> = (step: S, context: RunContext) => unknown;
@@ -103,7 +105,8 @@ async function checkRepeatableJob(
               : failure.kind === 'renamed'
                 ? `if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
                 : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
-      throw new PauseError(code, { headline, evidence: state.cause, advice: (retry) => `${next}; then: ${retry}` });
+      const reason = { headline, evidence: state.cause, advice: (retry: string) => `${next}; then: ${retry}` };
+      throw failure.kind === 'other' && isRepositoryOutage(state.log) ? new OutageError(code, reason) : new PauseError(code, reason);
     }
     default:
       return state satisfies never;

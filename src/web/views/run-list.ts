@@ -21,6 +21,7 @@ const outcomeTones: Readonly<Record<RunOutcome, Tone>> = {
   finished: 'good',
   incomplete: 'bad',
   cancelled: 'neutral',
+  postponed: 'warn',
   refused: 'warn',
 };
 

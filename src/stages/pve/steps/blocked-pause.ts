@@ -5,9 +5,25 @@ import { PauseError } from '../../../model/run/pause.ts';
 
 export const thenResume = '; then: proxroll resume';
 
+/** These checks describe the condition of a node, which an update may have caused. */
+const healthChecks: readonly string[] = [
+  'node-health',
+  'online',
+  'ssh',
+  'services',
+  'failed-units',
+  'dpkg',
+  'boot-loader',
+  'next-boot',
+  'failed-kernel',
+  'zfs',
+  'storage-redundancy',
+];
+
 /** @param shown - The findings that are not consequences of the others. */
 export function createBlockedPause(blocking: readonly Finding[], shown = blocking): PauseError {
   const acceptable = listAcceptableFindings(blocking);
+  const suspects = blocking.flatMap(({ check, subject, passes }) => (healthChecks.includes(check) && passes !== true ? subject : []));
   // The advice of this check says itself when to resume, because there is nothing to resume after a rollback.
   const isComplete = shown.every(({ check, severity }) => check === 'node-health' && severity === 'blocker');
   return new PauseError('check.blocked', {
@@ -15,5 +31,6 @@ export function createBlockedPause(blocking: readonly Finding[], shown = blockin
     evidence: shown.map(({ evidence }) => evidence).join('; '),
     advice: [...new Set(shown.map(({ advice }) => advice))].join('; ') + (isComplete ? '' : thenResume),
     ...(acceptable.length === 0 ? {} : { acceptable }),
+    ...(suspects.length === 0 ? {} : { suspects: [...new Set(suspects)] }),
   });
 }

@@ -197,6 +197,7 @@ async function findKernelErrorPause(
     evidence: headline,
     advice: `review them with journalctl -k -p warning on ${node}; if they are harmless: proxroll resume`,
     kernelErrors,
+    suspects: [node],
   });
   return addKernelAdvice(pause, await recordKernelFailure(node, toKernelFailure([fault]), context));
 }

@@ -325,6 +325,7 @@ export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeM
             ? `cannot continue with ${node} because some of its state could not be read`
             : `${node} is not responding`,
           evidence: unread,
+          suspects: [node],
           advice: `check ${node}, then: proxroll resume`,
         });
       },

@@ -1,0 +1,38 @@
+/** Decides whether a run ends at an obstacle instead of pausing. Nobody watches a timer's run, so its pause could last for weeks. */
+import { getPauseCodeProperties, type PauseCode, type PauseReason } from '../model/run/pause.ts';
+import { isReportedAsStopping, type TemporaryChange } from '../model/run/temporary-change.ts';
+
+export interface InterruptedRun {
+  readonly isStartedByTimer: boolean;
+  /** The nodes whose upgrade or reboot has begun. */
+  readonly changedNodes: readonly string[];
+  /** Those of them that have not been seen to work since. */
+  readonly unverifiedNodes: readonly string[];
+  readonly temporaryChanges: readonly TemporaryChange[];
+  /** True if a person has yet to review the first node. A new run would take another node for the first. */
+  readonly awaitsReview: boolean;
+  /** An `after` command that fails says that its machine has not recovered. */
+  readonly wasLastHookAfter: boolean;
+}
+
+export function mayPostponeRun(code: PauseCode, { suspects = [] }: PauseReason, run: InterruptedRun): boolean {
+  const involved = [...run.changedNodes, ...run.temporaryChanges.flatMap(listNodesOfChange)];
+  return (
+    run.isStartedByTimer &&
+    getPauseCodeProperties(code).isObstacle === true &&
+    run.unverifiedNodes.length === 0 &&
+    !(run.awaitsReview && run.changedNodes.length > 0) &&
+    !(code === 'hook.failed' && run.wasLastHookAfter) &&
+    !suspects.some((node) => involved.includes(node))
+  );
+}
+
+function listNodesOfChange(change: TemporaryChange): readonly string[] {
+  if ('vmid' in change) return 'to' in change ? [change.home, change.to] : [change.home];
+  return needsUndo(change) ? [change.node] : [];
+}
+
+/** A run may end without these, as a finished one does: a silence expires, and the result names a failed hook and an ignored shutdown. */
+export function needsUndo(change: TemporaryChange): boolean {
+  return change.kind !== 'hook' && change.kind !== 'silence' && !isReportedAsStopping(change);
+}
