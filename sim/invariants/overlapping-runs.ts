@@ -1,12 +1,10 @@
-/** Separates runs that overlap, because one has waited for its window while others passed it. Most invariants expect one run at a time. */
+/** Separates runs that overlap, because one was paused while others passed it. Most invariants expect one run at a time. */
 import type { RunHistory } from './history.ts';
 
 /** Returns histories without overlapping runs. Together they have every run, and each has all that happened between runs. */
 export function separateOverlappingRuns(history: RunHistory): readonly RunHistory[] {
   const lifecycle = history.journal.filter(({ run, event }) => run !== undefined && event.type.startsWith('run.'));
-  const passed = lifecycle.find(
-    ({ run, event }, index) => event.type === 'run.paused' && event.code === 'window.closed' && (lifecycle[index + 1]?.run ?? run) !== run,
-  );
+  const passed = lifecycle.find(({ run, event }, index) => event.type === 'run.paused' && (lifecycle[index + 1]?.run ?? run) !== run);
   if (passed === undefined) return [history];
   return [omitRuns(history, (run) => run !== passed.run), ...separateOverlappingRuns(omitRuns(history, (run) => run === passed.run))];
 }

@@ -38,6 +38,7 @@ import { parseProblemLine, type PrintedProblem } from '../operator/advice.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { ScheduleTimer } from './schedule-timer.ts';
 import { applySchedulesToProcesses, findWrittenSchedule, flattenSchedule } from '../invariants/schedule-settings.ts';
+import { findUnfinishedRun, isRunAddressed, writeResumeMarker } from '../../src/engine/journal/stored-runs.ts';
 
 /** The program under test. It is called once for each agent process. */
 export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;
@@ -211,7 +212,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         // `proxroll resume` changes nothing while the service is active, so it cannot withdraw a cancellation that is under way.
         if (action.kind === 'resumes' && cancellation !== undefined && agent.alive) return;
         const store = agent.disk.open();
-        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(() => {
+        void (action.kind === 'resumes' ? clearControlRequest(store) : requestCancellation(store)).then(() => {
           recordRequest(action.kind === 'resumes' ? 'resume' : 'cancel');
           start();
         }, retryOnFullDisk(action));
@@ -599,4 +600,11 @@ function getTimeLimitMs({ drain, weeks = 1, days = 0, do: actions }: Scenario): 
 function formatElapsedTime(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   return [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60].map((part) => `${part}`.padStart(2, '0')).join(':');
+}
+
+/** Like `proxroll cancel`, this names a paused run that others have passed. */
+async function requestCancellation(store: Ports['store']): Promise<void> {
+  await sendControlRequest(store, 'cancel');
+  const unfinished = await findUnfinishedRun(store);
+  if (unfinished !== undefined && !(await isRunAddressed(store, unfinished.run))) await writeResumeMarker(store, unfinished.run);
 }

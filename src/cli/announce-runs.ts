@@ -67,7 +67,7 @@ async function announceNextRun(
   if (await actions.wasRunAnnounced(name, startsMs)) return `${start}; its plan has already been sent, or there was nothing to send`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
-  const blockingRun = await findBlockingRun(actions, name);
+  const blockingRun = await findBlockingRun(actions, name, 'timer');
   const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
   if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
   if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;

@@ -34,7 +34,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
     more: '`drain` and `undrain` also exit with this code if their run was cancelled. Guests may have been moved by then. You also get this code when a full or read-only disk stops a command, and there is no run to resume.',
   },
   paused: {
-    means: 'A run is paused, waiting for you or for its next maintenance window. While it waits for you, no other run starts.',
+    means: 'A run is paused, waiting for you or for its next maintenance window. While it waits for you, no node is patched.',
     fix: '`proxroll status` shows why the run is paused and what to do.',
     more: '`status` also exits with this code if the run was interrupted, and `cancel` if a temporary change could not be undone.',
   },

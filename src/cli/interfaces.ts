@@ -218,9 +218,13 @@ export interface CliActions {
   startService(
     request: Pick<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> & {
       readonly undrain?: string;
+      /** The unfinished run to continue. */
+      readonly run?: string;
       readonly reason?: string;
     } & Pick<PlanResult, 'refreshed'>,
   ): Promise<void>;
+  /** Returns true if this unfinished run keeps the command's new run from beginning. */
+  isHeldUpBy(state: RunState, schedule: string | undefined, by: RunTrigger['kind']): boolean;
   /** Plans a rollback without changing anything, or returns the finding that refuses it. */
   planRollback(request: RollbackRequest): Promise<PlanResult | Finding>;
   /**
@@ -275,7 +279,7 @@ export interface CliActions {
    *
    * @throws CommandRefusedError if systemd rejects the start of the service.
    */
-  cancel(onDroppedStart?: (start: MissedStart) => void): Promise<'accepted' | 'nothing'>;
+  cancel(onDroppedStart?: (start: MissedStart) => void, run?: string): Promise<'accepted' | 'nothing'>;
   /** Checks whether a cancel request is pending for the run that has just paused. */
   isCancelled(): Promise<boolean>;
   /** Returns the last pause or cancel request, unless the run has been resumed since. */

@@ -1,33 +1,47 @@
-/** Finds an unfinished run on this node. No new run can start while there is one. */
+/** Finds the unfinished run on this node that a command is about, or that is in its way. */
 import type { Finding } from '../model/run/finding.ts';
 import { JournalDamagedError } from '../engine/journal/journal.ts';
-import { findCompletedHandover, isRunOver, type RunState } from '../engine/journal/run-state.ts';
+import { findCompletedHandover, isRunOver, sortByUrgency, type RunState } from '../engine/journal/run-state.ts';
 import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { findDrainedNode, type DrainedNode } from '../engine/journal/drained-node.ts';
 import { CommandRefusedError } from './errors.ts';
 import type { CliSession } from './session.ts';
 import { notStartedOutput } from './json/status.ts';
-import { getScheduleName } from '../model/run/run-schedule.ts';
 import { maxRecentRunsToInspect } from '../engine/journal/run-index.ts';
-import { canGuestRunsPass, canSchedulePass } from '../engine/schedules/passing.ts';
+import { canBePassed } from '../engine/schedules/reservations.ts';
 import { withCurrentResumeDate } from '../engine/safety/time-left.ts';
+import { matchRunId } from '../engine/journal/stored-runs.ts';
+import type { RunTrigger } from '../gates/admission.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
 
 /**
- * Returns the newest run that has neither finished nor been cancelled.
+ * Returns the most urgent run that has neither finished nor been cancelled.
  *
  * @throws if a recent journal is damaged, because no run may start in that case.
  */
-export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunState | undefined> {
+export async function findCurrentRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
   // A process may have died between ending a run and beginning the rollback that takes over from it.
   const newest = getStateOrThrow(runs.at(-1));
   if (newest !== undefined && findCompletedHandover(newest) !== undefined) return newest;
-  for (const run of runs.slice(-maxRecentRunsToInspect).reverse()) {
-    const state = getStateOrThrow(run);
-    if (state !== undefined && !isRunOver(state)) return state;
-  }
-  return findLastUnfinished(runs);
+  for (const run of runs.slice(-maxRecentRunsToInspect)) getStateOrThrow(run);
+  return listUnfinished(runs)[0];
+}
+
+/**
+ * Returns the unfinished run with this id or part of an id, or the most urgent one if none is named.
+ *
+ * @throws CommandRefusedError if the name does not match exactly one of them.
+ */
+export async function findRequestedRun(actions: CliActions, name: string | undefined): Promise<RunState | undefined> {
+  if (name === undefined) return findCurrentRun(actions);
+  const unfinished = listUnfinished(await actions.readRuns());
+  const ids = unfinished.map(({ run }) => run);
+  const match = matchRunId([...ids].sort(), name);
+  if (match.kind === 'one') return unfinished.find(({ run }) => run === match.run);
+  const advice = ids.length === 0 ? 'to see how the last run ended: proxroll status' : `give one of: ${ids.join(', ')}`;
+  throw new CommandRefusedError(`${toSingleLine(name, 100)} does not name one unfinished run`, '', advice);
 }
 
 const pauseCompletionTimeoutMs = 20_000;
@@ -67,11 +81,11 @@ export async function readRunToResume<State extends RunState | undefined>(
 export async function findCurrentOrLatestRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
   const newest = getStateOrThrow(runs.at(-1));
-  return findLastUnfinished(runs) ?? newest;
+  return listUnfinished(runs)[0] ?? newest;
 }
 
-function findLastUnfinished(runs: readonly StoredRun[]): RunState | undefined {
-  return runs.flatMap((run) => (run.kind === 'read' && !isRunOver(run.state) ? [run.state] : [])).at(-1);
+export function listUnfinished(runs: readonly StoredRun[]): readonly RunState[] {
+  return sortByUrgency(runs.flatMap((run) => (run.kind === 'read' && !isRunOver(run.state) ? [run.state] : [])).reverse());
 }
 
 function getStateOrThrow(run: StoredRun | undefined): RunState | undefined {
@@ -89,22 +103,23 @@ export interface BlockingRun {
 
 const resumeOrCancelHint = 'continue it: proxroll resume, or cancel it: proxroll cancel';
 
-/** @param schedule - The schedule of the new run, which may pass the runs of others while they only wait for their windows. */
-export async function findBlockingRun(actions: CliActions, schedule?: string): Promise<BlockingRun | undefined> {
+/** @param schedule - The schedule of the new run, which may begin beside the paused runs of others. */
+export async function findBlockingRun(
+  actions: CliActions,
+  schedule?: string,
+  by: RunTrigger['kind'] = 'operator',
+): Promise<BlockingRun | undefined> {
   let state: RunState | undefined;
   try {
-    state = await findNewestUnfinishedRun(actions);
+    state = await findCurrentRun(actions);
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     const headline = `the journal of run ${error.run} cannot be read`;
     const advice = 'to see which temporary changes remain and how to undo them, run: proxroll status';
     return { finding: { ...lockFindingFields, severity: 'unknown', headline, evidence: error.detail, advice }, exit: Exit.blocked };
   }
-  if (state !== undefined && schedule !== undefined && canGuestRunsPass(state) && !(await actions.isServiceActive())) {
-    const scope = (await actions.readSchedules())?.find(({ name }) => name === schedule);
-    const isInTheWay = (run: RunState): boolean => getScheduleName(run) === schedule || !canSchedulePass(run, scope);
-    state = findLastUnfinished((await actions.readRuns()).filter((run) => run.kind === 'read' && isInTheWay(run.state)));
-  }
+  if (state !== undefined && canBePassed(state) && !(await actions.isServiceActive()))
+    state = listUnfinished(await actions.readRuns()).find((run) => actions.isHeldUpBy(run, schedule, by));
   if (state === undefined) return undefined;
   const toBlockingRun = (exit: ExitCode, headline: string, evidence: string, advice: string): BlockingRun => {
     return {

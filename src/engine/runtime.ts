@@ -175,6 +175,8 @@ export interface MachinePatchStage {
   listConfiguredMachines?(config: Config, cluster: ClusterState): readonly string[] | undefined;
   /** Reads the pending updates of the stage's machines for monitoring. Unreachable machines are omitted. */
   readPatchStatus?(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]>;
+  /** True if the stage changes the nodes or their network, so that it waits while another run has reserved the nodes. */
+  readonly affectsNodes?: true;
   /** The command that prints example configuration for this stage's machines. */
   readonly configHintCommand?: string;
   /** Returns how many machines may be patched at once. The default is four. */

@@ -16,6 +16,7 @@ export interface PlanBinding {
   readonly trigger?: 'timer';
   readonly resumedByTimer?: true;
   readonly waitedForWindow?: true;
+  readonly patchedMeanwhile?: readonly string[];
   readonly accepted?: readonly AcceptedFinding[];
 }
 
@@ -63,7 +64,12 @@ export function isRunBoundToPlan({ approved, trigger, resumedByTimer }: PlanBind
   return approved !== undefined || (timer === 'approved-plans' && (trigger === 'timer' || resumedByTimer === true));
 }
 
-/** A run that is not bound installs what is available when it continues in a later maintenance window. */
+/** A run that is not bound installs what is available when it continues with newer package lists. */
 export function mayInstallOtherPackages(run: PlanBinding, config: PlanRevisionRequest['config']): boolean {
-  return config.on_repository_change === 'continue' || (run.waitedForWindow === true && !isRunBoundToPlan(run, config));
+  return config.on_repository_change === 'continue' || (mayHaveNewerLists(run) && !isRunBoundToPlan(run, config));
+}
+
+/** Returns true if the run has waited for a later window, or if other runs or a refresh went on during one of its pauses. */
+export function mayHaveNewerLists({ waitedForWindow, patchedMeanwhile }: PlanBinding): boolean {
+  return waitedForWindow === true || patchedMeanwhile !== undefined;
 }

@@ -3,6 +3,17 @@ import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { InventoryRow } from '../model/inventory/inventory.ts';
+import { readRun } from '../engine/journal/stored-runs.ts';
+import type { StateStore } from '../ports/store.ts';
+
+/** Other runs may have followed the drain. Without one, this returns the last run. */
+export async function findDrainRun(store: StateStore, lastRun: RunState | undefined): Promise<RunState | undefined> {
+  for (const run of lastRun?.pausedRuns ?? []) {
+    const stored = await readRun(store, run);
+    if (stored.readable && stored.state.manualNode !== undefined) return stored.state;
+  }
+  return lastRun;
+}
 
 /** Returns the node of an unfinished drain run. If that run was started on another node, only the cluster lock names it. */
 export function findNodeInMaintenance({ lock }: Pick<ClusterState, 'lock'>, run: RunState | undefined): string | undefined {

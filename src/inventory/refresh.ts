@@ -26,7 +26,7 @@ import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
 import { listUpgradingSchedules } from '../engine/schedules/schedule-scope.ts';
 import { listInventoryTargets, type InventoryTarget } from './targets.ts';
-import { addDrainToRow, findNodeInMaintenance } from './drained-node.ts';
+import { addDrainToRow, findDrainRun, findNodeInMaintenance } from './drained-node.ts';
 import { addWorseningToRow } from './worsened-nodes.ts';
 import { readPatchHistory } from '../stages/os-patching/withhold-updates.ts';
 import { listNodeVerdicts } from '../gates/open-damage.ts';
@@ -35,6 +35,8 @@ import { findMachineRecord } from '../model/records/machine-record.ts';
 export interface InventoryRefreshOptions {
   /** If true, package lists are refreshed first. Otherwise nothing is changed on any machine, and no repository is contacted. */
   readonly fetchLists: boolean;
+  /** The machines whose lists stay as they are all the same. */
+  readonly keptLists?: readonly string[];
 }
 
 export interface CollectedInventory {
@@ -51,14 +53,15 @@ const maxRunsSinceRefresh = 3;
 export async function collectInventory(
   runtime: Runtime,
   cluster: ClusterState,
-  { fetchLists }: InventoryRefreshOptions,
+  { fetchLists, keptLists = [] }: InventoryRefreshOptions,
 ): Promise<CollectedInventory> {
   const { store, clock } = runtime.ports;
   const previous = valueOrDefault(await readInventory(store), undefined);
   const { history, lastRun } = await readHistoryWithRecentRuns(store, previous && maxRunsSinceRefresh);
   const previousRows = new Map(previous?.rows.map((row) => [getInventoryRowId(row), row]));
   const listRefreshes = listPackageListRefreshes(lastRun);
-  const drainedNode = findNodeInMaintenance(cluster, lastRun);
+  const drain = await findDrainRun(store, lastRun);
+  const drainedNode = findNodeInMaintenance(cluster, drain);
   const context: InspectionContext = {
     runtime,
     cluster,
@@ -77,7 +80,7 @@ export async function collectInventory(
     const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
     const isDrained = target.kind === 'node' && target.row.name === drainedNode;
-    const limits = isDrained ? { fetchLists: false, fetchChangelogs: false } : {};
+    const limits = isDrained || keptLists.includes(title) ? { fetchLists: false, fetchChangelogs: false } : {};
     const release = await slots.acquire();
     try {
       // Only guests and other machines are asked now. What is known about the others dates from the discovery of the cluster.
@@ -86,7 +89,7 @@ export async function collectInventory(
         inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
       );
       const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
-      return { ...inspected, row: addDrainToRow(mergeInventoryRow({ ...inspected.row, checkedAtMs }, previousRow), lastRun) };
+      return { ...inspected, row: addDrainToRow(mergeInventoryRow({ ...inspected.row, checkedAtMs }, previousRow), drain) };
     } finally {
       release();
     }

@@ -241,6 +241,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       return warning(`${event.subject}: ${event.headline}${event.advice === '' ? '' : `; next: ${event.advice}`}`);
     case 'run.paused':
       return { level: getPauseLevel(event), text: describePause(event, event.step) };
+    case 'pause.requested':
+      return info(`other runs were stopped too${formatCaller(event)}`);
     case 'work.postponed':
       return warning(`the run ends early [${event.code}]: ${event.headline}; seen: ${event.evidence}; next: ${event.advice}`);
     case 'run.finished': {

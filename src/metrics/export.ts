@@ -55,6 +55,7 @@ import { reviewOpenProblems } from '../inventory/problems/review-problems.ts';
 import { readMachineRecords } from '../engine/records/record-store.ts';
 import { applyRunToRecords } from '../engine/records/apply-run.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
+import { getRunOutcome } from '../engine/journal/outcome.ts';
 
 export interface MetricsWriter {
   /**
@@ -279,13 +280,14 @@ type ScheduleMetrics = Pick<ClusterMetrics, 'schedules' | 'passedRunPausedAtMs'>
 
 /** If the state of the timer cannot be read, the next runs are unknown and have no series. */
 async function readScheduleMetrics(runtime: Runtime, isServiceActive: boolean, lastRun: RunState | undefined): Promise<ScheduleMetrics> {
-  if (!hasNamedSchedules(runtime.config)) return {};
-  const timer = await tryQuery({ shell: runtime.ports.shell, host: { name: 'this node', own: true } }, isProxrollTimerActiveQuery);
   const passed = (await readLatestAndUnfinishedRuns(runtime.ports.store)).flatMap((stored) =>
-    stored.readable && stored.state.phase === 'paused' && stored.run !== lastRun?.run ? [stored.state] : [],
+    stored.readable && getRunOutcome(stored.state) === 'paused' && stored.run !== lastRun?.run ? [stored.state] : [],
   );
+  const paused = omitUndefined({ passedRunPausedAtMs: passed[0]?.paused?.atMs });
+  if (!hasNamedSchedules(runtime.config)) return paused;
+  const timer = await tryQuery({ shell: runtime.ports.shell, host: { name: 'this node', own: true } }, isProxrollTimerActiveQuery);
   const schedules = await readScheduleStatuses(runtime, { isTimerOn: timer.known && timer.value, isServiceActive });
-  return { schedules, ...omitUndefined({ passedRunPausedAtMs: passed[0]?.paused?.atMs }) };
+  return { schedules, ...paused };
 }
 
 /** Returns `undefined` if the state of the timer cannot be read. */

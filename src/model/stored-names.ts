@@ -99,6 +99,7 @@ const eventLayout = {
   change: temporaryChangeLayout,
   plan: planLayout,
   ...pause,
+  postponed: finding,
   findings: finding,
   accepted: finding,
   after: postRunCheck,

@@ -105,7 +105,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         text: [
           state.drainedAtMs === undefined
             ? `It took ${formatDurationExcludingPauses(state.beganAtMs, at, state.pauses)}`
-            : `It was drained for ${formatMaintenanceDuration(state)}, and scheduled runs are no longer suspended`,
+            : `It was drained for ${formatMaintenanceDuration(state)}, and scheduled runs patch the nodes again`,
           ...summarizeCveResults(event.cves),
           ...formatGuestDowntimes(state).map((text) => capitalizeSentence(text)),
         ]
@@ -151,6 +151,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
       };
     case 'run.resumed':
       return event.handover === undefined ? buildResumedRebootMessage(state, at) : undefined;
+    case 'pause.requested':
     case 'work.postponed':
     case 'guests.probed':
     case 'run.began':

@@ -114,6 +114,14 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     ],
   ],
   'step.acting': [[{ type: 'step.acting', step: 'pve/pve1/reboot' }, 'info', 'pve/pve1/reboot: checks passed']],
+  'pause.requested': [[{ type: 'pause.requested', by: 'anna' }, 'info', 'other runs were stopped too by anna']],
+  'work.postponed': [
+    [
+      { type: 'work.postponed', code: 'hook.failed', headline: 'the hook failed', evidence: 'exit code 1', advice: 'fix it' },
+      'warning',
+      'the run ends early [hook.failed]: the hook failed; seen: exit code 1; next: fix it',
+    ],
+  ],
   'reboot.announced': [
     [
       { type: 'reboot.announced', node: 'pve1', condition: { release: '9.1.2', pools: 'none', root: '', storages: '' }, stopping: [] },

@@ -221,6 +221,7 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'return.deadline': { repair: 'the command that restores each one' },
   'return.failed': [{ scenario: 'no-vm-can-return-to-the-patched-node', accept: ['pve3/return'] }],
   'clean-up.failed': [{ scenario: 'clean-up-fails-while-guests-come-home', setting: 'clean_up: none' }],
+  'undo.failed': { repair: 'Fix that and resume' },
   'balancer.failed': { repair: 'systemctl status proxlb' },
   'host.silent': { repair: 'Make sure that the node is up' },
   'foreign.unparsable': { repair: 'Run that command yourself' },

@@ -10,7 +10,7 @@ import {
   startProxrollService,
   disableWebUi,
 } from '../../clients/linux/proxroll-units.ts';
-import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
 import { hasNamedSchedules } from '../../config/schedules.ts';
 import { followTimer, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';
@@ -27,7 +27,13 @@ import { clearRequester, readAndClearRequester, saveRequester } from '../../engi
 import { readNewestStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
 import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
-import { findUnfinishedRun, writeResumeMarker, removeResumeMarker, watchForChangedRun } from '../../engine/journal/stored-runs.ts';
+import {
+  isRunAddressed,
+  listUnfinishedRuns,
+  writeResumeMarker,
+  removeResumeMarker,
+  watchForChangedRun,
+} from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
 import {
   createDrainRuntime,
@@ -59,7 +65,7 @@ import {
   buildPreflightCheckScope,
 } from './plan-cluster.ts';
 import { CommandRefusedError } from '../errors.ts';
-import { assertNoOtherNodeIsDrained, findBlockingRun } from '../unfinished-run.ts';
+import { assertNoOtherNodeIsDrained, findBlockingRun, listUnfinished } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { createStoredRunActions } from './stored-run-actions.ts';
 import { createHoldActions } from './hold-actions.ts';
@@ -83,6 +89,9 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import { cancelWaitingStarts } from './dropped-starts.ts';
 import { readLastFailedStart } from '../../engine/schedules/failed-starts.ts';
 import { pauseWaitingRuns } from '../../engine/schedules/waiting-runs.ts';
+import { withReservations } from '../../engine/lifecycle/other-runs.ts';
+import { holdsUpRequest, holdsUpSchedule } from '../../engine/schedules/reservations.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -96,8 +105,15 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   let findEndedRun: (() => Promise<string | undefined>) | undefined;
   /** Holds the id of the run that this process has asked a rollback to end. What it did before the handover is not shown. */
   let replacedRun: string | undefined;
+  let requestedRun: string | undefined;
   // The service gets the runtime without a schedule, because the engine decides which one applies.
   const forSchedule = (name = globals.schedule): Runtime => withSchedule(runtime, getScheduleSettingsOrThrow(runtime.config, name));
+  /** Leaves out what the paused runs reserve, if the new run could begin beside them. */
+  const forNewRun = async (name = globals.schedule, by: RunTrigger['kind'] = 'operator'): Promise<Runtime> => {
+    const paused = name === undefined ? [] : listUnfinished(await actions.readRuns());
+    const passed = paused.some((state) => actions.isHeldUpBy(state, name, by)) ? [] : paused;
+    return withSchedule(withReservations(runtime, passed), getScheduleSettingsOrThrow(runtime.config, name));
+  };
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
     ...createStoredRunActions(runtime),
@@ -111,9 +127,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     remindOfDrainedNode: () => remindOfDrainedNode(runtime, listener),
     ...metricsActions,
     setServiceStatus,
+    isHeldUpBy: (state, schedule, by) =>
+      by === 'timer' && schedule !== undefined
+        ? holdsUpSchedule(state, schedule, runtime.config)
+        : holdsUpRequest(state, { schedule, isDrain: globals.drain !== undefined }, runtime.config),
     check: async () => {
       if ((globals.targets ?? globals.schedule) !== undefined) {
-        const readOnly = toReadOnlyRuntime(forSchedule());
+        const readOnly = toReadOnlyRuntime(await forNewRun());
         const planned = await discoverClusterAndBuildPlan(readOnly, { nodes: [], targets: globals.targets });
         return addShortWindowFindings(planned, readOnly, { kind: 'operator' });
       }
@@ -138,7 +158,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       aheadMs,
       onRefresh,
     }) => {
-      const planning = await withKernelPolicy(withoutMaintenanceWindows(forSchedule(schedule)), trigger, undefined, aheadMs);
+      const planning = await withKernelPolicy(
+        withoutMaintenanceWindows(await forNewRun(schedule, trigger.kind)),
+        trigger,
+        undefined,
+        aheadMs,
+      );
       const checked = await discoverClusterAndBuildPlan(
         asApproved ? await withApprovedVersions(planning, trigger) : planning,
         { nodes, targets },
@@ -195,14 +220,14 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await listener.waitForPending();
       return isSent;
     },
-    observe: () =>
-      recordPlanning(toReadOnlyRuntime(forSchedule()), (recording) =>
+    observe: async () =>
+      recordPlanning(toReadOnlyRuntime(await forNewRun()), (recording) =>
         discoverClusterAndBuildPlan(recording, { nodes: [], targets: globals.targets }),
       ),
     startOrResume: async (options) =>
       options.dryRun
         ? performDryRun(
-            mayIgnoreMaintenanceWindows(options.trigger) ? withoutMaintenanceWindows(forSchedule()) : forSchedule(),
+            mayIgnoreMaintenanceWindows(options.trigger) ? withoutMaintenanceWindows(await forNewRun()) : await forNewRun(),
             options,
             await findBlockingRun(actions, globals.schedule),
           )
@@ -217,7 +242,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     readLastStart: (schedule) => readLastFailedStart(store, runtime.config, schedule),
     requestNextScheduleTurn: () => requestNextScheduleTurn(runtime, getStopSignal()),
     flushListeners: () => listener.flush(getStopSignal().aborted),
-    startService: async ({ undrain, reason, refreshed, ...request }) => {
+    startService: async ({ undrain, reason, refreshed, run, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
@@ -227,7 +252,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
           'give an absolute path that contains no spaces or quotes',
         );
       await assertTimerIsNotWaiting();
-      assertNoOtherNodeIsDrained(await findUnfinishedRun(store), undrain);
+      const isMeant = (state: RunState): boolean =>
+        run === undefined ? actions.isHeldUpBy(state, globals.schedule, 'operator') : state.run === run;
+      assertNoOtherNodeIsDrained((await listUnfinishedRuns(store)).find(isMeant), undrain);
+      requestedRun = run;
       replacedRun = request.rollback?.replaces;
       findEndedRun = await watchForChangedRun(store);
       await saveRunRequest(store, { ...requestOptions, ...request });
@@ -235,7 +263,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         // The previous process may have died with a pause or stop request pending. That request is discarded, so that it does not affect
         // the resumed run.
         await clearControlRequest(store);
-        await saveRequester(store, omitUndefined({ by: caller, reason, refreshed }));
+        await saveRequester(store, omitUndefined({ by: caller, reason, refreshed, run }));
         await saveUndrainRequest(store, undrain);
         await startUnit();
       } catch (error) {
@@ -260,6 +288,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         onProgress,
         findEndedRun,
         replacedRun,
+        requestedRun,
       ),
     readControlRequest: () => readPendingPauseOrCancel(store),
     sendControlRequest: async (request) => {
@@ -296,10 +325,18 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     turnPageOn: () => enableAndVerifyWebUi(localShell, runtime.ports.http, runtime.config.web_address),
     turnPageOff: () => disableWebUi(localShell),
     saveScheduleSummary: (summary) => writeScheduleSummary(store, summary),
-    cancel: async (onDroppedStart) => {
+    cancel: async (onDroppedStart, run) => {
       const { active: isRunning, invocation } = await runQuery(localShell, proxrollServiceStateQuery);
+      if (isRunning && run !== undefined && !(await isRunAddressed(store, run)))
+        throw new CommandRefusedError(
+          `another run is in progress, so run ${run} was not cancelled`,
+          '',
+          'try again when it has ended: proxroll status --follow',
+          Exit.busy,
+        );
       if (isRunning) await sendControlRequest(store, 'stop', caller, invocation);
-      const unfinished = (await findUnfinishedRun(store)) ?? (await findRunAwaitingRollback(store));
+      const unfinished =
+        (await listUnfinishedRuns(store)).find((state) => state.run === (run ?? state.run)) ?? (await findRunAwaitingRollback(store));
       findEndedRun = () => Promise.resolve(unfinished?.run);
       for (const start of await cancelWaitingStarts(runtime, isRunning, unfinished !== undefined)) onDroppedStart?.(start);
       if (isRunning) return 'accepted';

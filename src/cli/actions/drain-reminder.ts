@@ -1,4 +1,4 @@
-/** Reminds the administrator of a node that is still drained, at most once a day. */
+/** Reminds the administrator of a node that is still drained, at most once a day, and of a run that is still paused. */
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
@@ -8,6 +8,7 @@ import { ignoreDiskFullError } from '../../ports/store.ts';
 import { readOrphanedDrain } from '../../engine/lifecycle/orphaned-drain.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { getLocalDay } from '../../model/time/time-zone.ts';
+import { pausedRunNeedsOperator } from '../../gates/admission.ts';
 
 /** This file holds the time of the last reminder, so that the limit applies across processes and reboots. */
 const lastReminderPath = 'drain-reminder';
@@ -22,7 +23,7 @@ export async function remindOfDrainedNode(runtime: Runtime, listener: RunListene
   if (lost.known && lost.value !== 'none' && (await claimReminder(ports, lost.value.sinceMs, 'daily-refresh')))
     listener.onOrphanedDrain(lost.value, 'drained');
   for (const run of await readLatestAndUnfinishedRuns(ports.store))
-    if (run.readable && findDrainedNode(run.state) !== undefined) await remindOfPausedRun(ports, listener, run.state, 'daily-refresh');
+    if (run.readable && pausedRunNeedsOperator(run.state)) await remindOfPausedRun(ports, listener, run.state, 'daily-refresh');
   await listener.waitForPending();
 }
 

@@ -12,14 +12,14 @@ import { countEntriesBeforeUndrain } from '../../engine/journal/drained-node.ts'
 import { readStepProgress } from '../../engine/journal/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
 import { isTransientError } from '../../engine/steps/transient-errors.ts';
-import { findUnfinishedRun, listRuns } from '../../engine/journal/stored-runs.ts';
+import { findUnfinishedRun, listRuns, readResumeMarker } from '../../engine/journal/stored-runs.ts';
 import { findCompletedHandover, type RunState } from '../../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../engine/journal/run-state-reducer.ts';
 import type { FollowRunResult } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { isLocalNodeRebooting } from '../run-outcome.ts';
 import { CommandRefusedError } from '../errors.ts';
-import { canGuestRunsPass } from '../../engine/schedules/passing.ts';
+import { canBePassed } from '../../engine/schedules/reservations.ts';
 
 const pollIntervalMs = 1000;
 /**
@@ -42,6 +42,7 @@ const serviceRestartGraceMs = 10_000;
  *
  * @param findEndedRun Returns the run that the service has worked on, which may be over before a poll sees it.
  * @param replacedRun A run that the service is to end for a rollback. It is followed from the start of that handover.
+ * @param requestedRun The paused run that the service has been asked to continue.
  * @throws CommandRefusedError if another release of proxroll has taken over the journal.
  * @throws the error of the last status query if systemd does not answer for a minute.
  */
@@ -54,6 +55,7 @@ export async function followRunJournal(
   onDoing?: (doing: ProgressByStep) => void,
   findEndedRun?: () => Promise<string | undefined>,
   replacedRun?: string,
+  requestedRun?: string,
 ): Promise<FollowRunResult> {
   let reportedCount = 0;
   let state: RunState | undefined;
@@ -65,7 +67,8 @@ export async function followRunJournal(
     const service = await tryReadServiceState(localShell);
     if (service instanceof Error) unavailableSince ??= clock.elapsed();
     else unavailableSince = undefined;
-    if (!(service instanceof Error)) run ??= service.active ? await findActiveRun(store) : await findEndedRun?.();
+    if (!(service instanceof Error))
+      run ??= service.active ? (requestedRun ?? replacedRun ?? (await findActiveRun(store))) : await findEndedRun?.();
     const text = run === undefined ? undefined : await store.read(getJournalPath(run));
     if (run !== undefined && text?.includes('\n') === true) {
       const { entries } = parseFollowedJournal(run, text, version);
@@ -107,10 +110,10 @@ export async function followRunJournal(
   }
 }
 
-/** The service may be about to begin another run while this one waits for its window. */
+/** The service may be about to begin another run while this one is paused. */
 async function findActiveRun(store: Ports['store']): Promise<string | undefined> {
   const state = await findUnfinishedRun(store);
-  return state === undefined || canGuestRunsPass(state) ? undefined : state.run;
+  return state === undefined || (canBePassed(state) && (await readResumeMarker(store)) !== state.run) ? undefined : state.run;
 }
 
 async function tryReadServiceState(localShell: HostShell): Promise<ProxrollServiceState | Error> {

@@ -1,20 +1,22 @@
 /** Implements the CLI actions that read and refresh the inventory. */
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
-import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
+import { listUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
 import { saveRefreshedInventory } from '../../inventory/save.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
-import type { StateStore } from '../../ports/store.ts';
+import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
-import { canOtherRunsPass } from '../../engine/journal/run-state.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
 import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
 import { acceptMachine } from '../../model/records/machine-record.ts';
+import { markAsPassed } from '../../engine/lifecycle/other-runs.ts';
+import { canBePassed } from '../../engine/schedules/reservations.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -36,7 +38,10 @@ export function createInventoryActions(
         return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';
       const cluster = await discoverCluster(runtime);
       const reason = await findReasonToKeepPackageLists(store, cluster);
-      const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined });
+      const paused = reason === undefined ? await listUnfinishedRuns(store) : [];
+      for (const state of paused) await ignoreDiskFullError(markAsPassed(store, state));
+      const keptLists = paused.flatMap(listMachinesWithPlannedLists);
+      const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined, keptLists });
       await recheckUpdatedMachines(runtime, cluster);
       await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
       listener.onProblemsReviewed?.(cluster);
@@ -57,13 +62,18 @@ async function findReasonToKeepPackageLists(store: StateStore, { lock }: Cluster
   // A drain run installs nothing, and may keep the lock for days.
   if (lock.known && lock.value !== 'free' && lock.value.manualNode === undefined) return 'a run on another node holds the cluster lock';
   try {
-    const unfinished = await findUnfinishedRun(store);
-    if (unfinished === undefined || unfinished.manualNode !== undefined) return undefined;
-    // This run refreshes the lists itself in its next window, which may be weeks away.
-    if (canOtherRunsPass(unfinished) && (unfinished.trigger === 'timer' || unfinished.approved === undefined)) return undefined;
+    if ((await listUnfinishedRuns(store)).every((state) => state.manualNode !== undefined || canBePassed(state))) return undefined;
     return 'an earlier run has not finished yet; see: proxroll status';
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return 'the journal of an earlier run is damaged, so that run may not have finished; see: proxroll status';
   }
+}
+
+/** Lists the machines whose planned packages a paused run still needs. It plans the others again when it continues. */
+function listMachinesWithPlannedLists({ plan, paused, approved, trigger, nodesDone, waves }: RunState): readonly string[] {
+  const isConfirmed = approved !== undefined && trigger !== 'timer';
+  const nodes = isConfirmed || paused?.code !== 'window.closed' ? (plan?.nodePlans ?? []) : [];
+  const machines = (plan?.machines ?? []).filter(({ node }) => isConfirmed || waves.some(({ wave }) => wave === `turn:${node}`));
+  return [...nodes, ...machines].flatMap(({ node }) => (nodesDone.some((done) => done.node === node) ? [] : node));
 }

@@ -168,7 +168,8 @@ function toAlerts(message: NotificationMessage, source: Alert['source'], keys: r
 
 /** Returns true for the alerts that the end of this run re-evaluates. A run of everything makes up for the start of any schedule. */
 function isSettledByRun({ source, schedule, run, subject }: Alert, state: RunState): boolean {
-  if (source === 'pause') return run === state.run || state.trigger === 'timer';
+  if (source === 'pause')
+    return run === state.run || (state.trigger === 'timer' && state.resumes === 0 && state.pausedRuns?.includes(run ?? '') !== true);
   const { trigger, only, targets, stages, manualNode, rollback, rebootOnly, plan, refused } = state;
   if (refused !== undefined) return false;
   const isOwn = schedule === getScheduleName(state) && (trigger === 'timer' || state.schedule !== undefined);

@@ -24,7 +24,7 @@ import { runRehearseCommand } from '../commands/rehearse.ts';
 import { listProblemsIgnoredAfterResume } from '../commands/resume.ts';
 import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import type { CliSession } from '../session.ts';
-import { findBlockingRun, findNewestUnfinishedRun, readRunToResume } from '../unfinished-run.ts';
+import { findBlockingRun, findCurrentRun, readRunToResume } from '../unfinished-run.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -57,7 +57,7 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
       return pause(session, action.run);
     case 'cancel':
       await getUnfinishedRunById(session, action.run);
-      await (await session.connectForControl()).cancel();
+      await (await session.connectForControl()).cancel(undefined, action.run);
       return { said: 'The run is being cancelled, and its temporary changes are being undone' };
     case 'resume':
       return resume(session, action);
@@ -198,7 +198,7 @@ async function resume(
       state.paused?.headline ?? '',
       'read why the run paused this time before you resume it',
     );
-  await actions.startService({ nodes: [], ...toWindowOverride(ignoreWindows) });
+  await actions.startService({ nodes: [], run, ...toWindowOverride(ignoreWindows) });
   return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
 }
 
@@ -276,7 +276,9 @@ async function assertNoManualHold(session: CliSession): Promise<void> {
  * @throws CommandRefusedError if that run has already ended.
  */
 async function getUnfinishedRunById(session: CliSession, run: string): Promise<RunState> {
-  const state = await findNewestUnfinishedRun(await session.connectForControl());
+  const state = await findCurrentRun(await session.connectForControl());
+  if (state?.pausedRuns?.includes(run) === true)
+    throw new CommandRefusedError(`run ${state.run} has begun since you loaded the page`, '', 'reload the page');
   if (state?.run !== run) throw new CommandRefusedError(`run ${run} has already ended`, '', 'reload the page');
   return state;
 }

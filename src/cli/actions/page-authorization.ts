@@ -8,7 +8,7 @@ import type { WebUiAction, WebUiActionResult, WebUiActionRequest } from '../../w
 import type { WebUiProcessDependencies } from '../interfaces.ts';
 import { explainError } from '../error-messages.ts';
 import type { CliSession } from '../session.ts';
-import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { findCurrentRun } from '../unfinished-run.ts';
 
 /** Verifies the Proxmox VE login ticket, and calls `perform` on behalf of that user if the user has the required privileges. */
 export async function performWebUiActionIfAuthorized(
@@ -52,7 +52,7 @@ async function loadScope(session: CliSession, wish: WebUiAction): Promise<Permis
   if ('plan' in wish) return getPlanPermissionScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
   if ('target' in wish) return getTargetPermissionScope(wish.target);
   if (!('run' in wish)) return 'cluster';
-  const state = await findNewestUnfinishedRun(await session.connectForControl());
+  const state = await findCurrentRun(await session.connectForControl());
   return getRunPermissionScope(state?.run === wish.run ? state : undefined);
 }
 

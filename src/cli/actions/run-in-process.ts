@@ -26,7 +26,7 @@ export async function executeRunInProcess(
     warn,
   }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & {
     readonly stop: AbortSignal;
-    readonly requester: Pick<RunOptions, 'by' | 'reason' | 'isDirectStart' | 'refreshed'>;
+    readonly requester: Pick<RunOptions, 'by' | 'reason' | 'isDirectStart' | 'refreshed' | 'run'>;
   },
 ): Promise<RunCommandOutcome> {
   const writeReport = async (run: string): Promise<void> => {

@@ -6,7 +6,7 @@ import { getClusterName, type ClusterState } from '../../model/cluster/cluster-s
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
 import { describePausedRun, listScheduleNames } from '../../engine/schedules/holding-run.ts';
-import { canSchedulePass } from '../../engine/schedules/passing.ts';
+import { holdsUpSchedule } from '../../engine/schedules/reservations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp } from '../../model/run/schedule-status.ts';
 import {
@@ -75,7 +75,7 @@ export function createNotificationListener(
     pause.sent.abort();
     const message = buildJournalEventNotification(pause.entry, pause.state);
     const { state } = pause;
-    const heldUp = schedules.filter((name) => !canSchedulePass(state, scopes[name]));
+    const heldUp = schedules.filter((name) => runtime !== undefined && holdsUpSchedule(state, name, runtime.config));
     notify(withOutcomes(message && addHeldUpSchedules(message, describePausedRun(state), heldUp), state));
   };
   const waitForRevert = async (current: NonNullable<typeof pause>): Promise<void> => {
@@ -176,6 +176,11 @@ export function createNotificationListener(
         return notifyNews(() => news.filterRefusal(withOutcomes(notice, state) ?? notice, 'pause', keys));
       }
       const message = buildStillPausedNotification(state, clock.now(), occasion, heldUp);
+      // The pause itself has been reported. From now on it is part of the weekly reminder.
+      if (occasion === 'daily-refresh' && run?.waitsFor === 'operator') {
+        const paused: NotificationMessage = { ...message, kind: 'paused', outcome: 'still paused' };
+        return notifyNews(async () => (await news.filterRefusal(paused, 'pause', [state.run])).filter((due) => due !== paused));
+      }
       // A drained node has its own daily reminder.
       if (message.kind === 'drained') notify(withOutcomes(message, state));
       else

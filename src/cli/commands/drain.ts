@@ -11,7 +11,7 @@ import { Exit } from '../exit-codes.ts';
 import { addAcceptOption, addReasonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
 import { presentSingleNodePlan } from '../single-node-plan.ts';
-import { findBlockingRun, findNewestUnfinishedRun, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
+import { findBlockingRun, findCurrentRun, listUnfinished, readRunToResume, refuseIfBlocked, type BlockingRun } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import { listProblemsIgnoredAfterResume } from './resume.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
@@ -65,7 +65,15 @@ async function drain(session: CliSession, node: string, { accept, reason, ifNeed
   await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(planned.plan) } : {}) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.
-  if (session.exit === Exit.ok) assertDrained(node, await findNewestUnfinishedRun(actions));
+  if (session.exit === Exit.ok) assertDrained(node, await findDrainRun(actions));
+}
+
+/** Another run may be working or paused beside the drain. */
+async function findDrainRun(actions: CliActions): Promise<RunState | undefined> {
+  const current = await findCurrentRun(actions);
+  return current?.pausedRuns === undefined
+    ? current
+    : listUnfinished(await actions.readRuns()).find(({ manualNode }) => manualNode !== undefined);
 }
 
 function hasDrained(run: BlockingRun | undefined, node: string): run is BlockingRun & { readonly state: RunState } {
@@ -117,16 +125,15 @@ async function undrain(session: CliSession, node: string, { accept, ifNeeded, js
   const actions = await session.connect();
   const lost = await findOrphanedDrain(session, actions);
   if (lost?.node === node) return releaseOrphanedDrain(session, actions, lost, { command: 'undrain', accept, json: json === true });
-  if (ifNeeded && (await findNewestUnfinishedRun(actions))?.manualNode !== node)
-    return confirmInService(session, actions, node, json === true);
+  if (ifNeeded && (await findDrainRun(actions))?.manualNode !== node) return confirmInService(session, actions, node, json === true);
   if (lost !== undefined) throw createWrongNodeError(node, lost.node);
-  const readDrainRun = async () => requireDrainRun(node, await findNewestUnfinishedRun(actions));
+  const readDrainRun = async () => requireDrainRun(node, await findDrainRun(actions));
   const { isServiceActive, state } = await readRunToResume(session, actions, readDrainRun);
   if (!isServiceActive) {
     const offered = (state.phase === 'paused' ? state.paused?.acceptable : undefined) ?? [];
     const accepting = describeAcceptancesOrThrow(accept ?? [], offered, listAcceptedIds(state));
     for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
-    await actions.startService({ nodes: [], undrain: node });
+    await actions.startService({ nodes: [], undrain: node, run: state.run });
   } else if (accept !== undefined)
     session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);

@@ -4,7 +4,7 @@ import { formatList } from '../../model/text/format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
-import { findNewestUnfinishedRun, readRunToResume } from '../unfinished-run.ts';
+import { findRequestedRun, listUnfinished, readRunToResume } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/acceptance.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
@@ -13,13 +13,13 @@ import { addAcceptOption } from '../options.ts';
 import { noRunOutput } from '../json/status.ts';
 
 export function addResumeCommand(program: Command, session: CliSession): void {
-  addAcceptOption(program.command('resume').description('continue a paused or interrupted run, and watch it'))
+  addAcceptOption(program.command('resume [run]').description('continue a paused or interrupted run, and watch it'))
     .option('--now', 'ignore the maintenance windows for the rest of this run')
     .option('--json', 'print the outcome as JSON')
-    .action(async ({ accept, now, json }: { accept?: readonly string[]; now?: true; json?: true }) => {
+    .action(async (name: string | undefined, { accept, now, json }: { accept?: readonly string[]; now?: true; json?: true }) => {
       session.setRunScope(omitUndefined({ accept }));
       const actions = await session.connect();
-      const { isServiceActive, state } = await readRunToResume(session, actions, () => findNewestUnfinishedRun(actions));
+      const { isServiceActive, state } = await readRunToResume(session, actions, () => findRunToResume(actions, name));
       if (state === undefined) {
         if (json) session.printJson(noRunOutput, { phase: 'none' });
         session.printNotice('There is no paused run to resume.');
@@ -28,7 +28,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
       if (!isServiceActive) {
         const accepting = accept === undefined ? [] : await describeAcceptances(accept, state, actions);
         for (const text of [...listProblemsIgnoredAfterResume(state), ...accepting]) session.printNotice(text);
-        await actions.startService({ nodes: [], ...omitUndefined({ ignoreWindows: now }) });
+        await actions.startService({ nodes: [], run: state.run, ...omitUndefined({ ignoreWindows: now }) });
       } else if (accept !== undefined)
         session.printNotice('The run is in progress, so --accept has no effect. If it pauses, repeat this command.');
       else if (now && state.ignoreWindows !== true)
@@ -41,6 +41,14 @@ export function addResumeCommand(program: Command, session: CliSession): void {
         state.drainedAtMs === undefined,
       );
     });
+}
+
+/** While another run works beside a paused one, `resume` still means the paused one. */
+async function findRunToResume(actions: CliActions, name: string | undefined): Promise<RunState | undefined> {
+  const state = await findRequestedRun(actions, name);
+  if (name !== undefined || state?.phase !== 'running' || state.pausedRuns === undefined || !(await actions.isServiceActive()))
+    return state;
+  return listUnfinished(await actions.readRuns()).find(({ phase }) => phase === 'paused') ?? state;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts'
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
-import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+import { findCurrentRun, findRequestedRun, listUnfinished } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { wrapAdvice } from '../../report/terminal/text-layout.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
@@ -49,7 +49,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
       session.print(answer === 'delivered' ? confirmation : 'The run is already being cancelled. Watch it with: proxroll status --follow');
     return;
   }
-  const state = await findNewestUnfinishedRun(actions);
+  const state = await findCurrentRun(actions);
   if (json)
     session.printJson(controlRequestOutput, {
       request,
@@ -64,6 +64,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
         ? `run ${state.run} ${request === 'stop' ? 'was not cancelled, because it ' : ''}${state.phase === 'paused' ? 'is already paused' : 'was interrupted'}; continue it: proxroll resume, or cancel it: proxroll cancel`
         : `nothing is running, but ${node} is drained; when the work is done: proxroll undrain ${node}`;
     session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
+    if (state.paused?.stopsOtherRuns === true) session.printNotice('Until then, the timer starts no other run.');
     session.exit = Exit.paused;
   }
 }
@@ -75,18 +76,18 @@ interface CancelOptions {
 
 export function addCancelCommands(program: Command, session: CliSession): void {
   program
-    .command('cancel')
+    .command('cancel [run]')
     .description('end the active or paused run, and undo its temporary changes')
     .option('--no-follow', 'return immediately instead of waiting for the run to end')
     .option('--json', 'print the outcome as JSON')
-    .action((options: CancelOptions) => cancel(session, options));
+    .action((name: string | undefined, options: CancelOptions) => cancel(session, options, name));
   program
     .command('abandon', { hidden: true })
     .description('cancel a paused or interrupted run (older name for cancel)')
     .option('--json', 'print the outcome as JSON')
     .action(async ({ json }: CancelOptions) => {
       const actions = await session.connectForRecords();
-      const isRunning = (await actions.isServiceActive()) && (await findNewestUnfinishedRun(actions))?.cancelling === undefined;
+      const isRunning = (await actions.isServiceActive()) && (await findCurrentRun(actions))?.cancelling === undefined;
       if (!isRunning) return cancel(session, omitUndefined({ json }));
       if (json) session.printJson(notStartedOutput, { outcome: 'busy', holder: 'proxroll.service' });
       session.printNotice('proxroll: the run is still in progress; to end it: proxroll cancel');
@@ -98,9 +99,10 @@ export function addCancelCommands(program: Command, session: CliSession): void {
  * Asks the systemd service to cancel the run. The service does the work, so that the cancellation has no time limit and continues if this
  * terminal is closed.
  */
-async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions): Promise<void> {
+async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions, name?: string): Promise<void> {
   const actions = await session.connectForRecords();
-  const lost = await findOrphanedDrain(session, actions);
+  const run = name === undefined ? undefined : (await findRequestedRun(actions, name))?.run;
+  const lost = run === undefined ? await findOrphanedDrain(session, actions) : undefined;
   // An active service is a scheduled run that is waiting for the lock. Cancelling that wait must not end the node's protection.
   if (lost !== undefined && !(await actions.isServiceActive()))
     return releaseOrphanedDrain(session, actions, lost, { command: 'cancel', json: json === true });
@@ -108,13 +110,17 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
     const notice = `schedule ${schedule} was due on ${formatWeekdayDateTime(dueAtMs)}, and that start is dropped; ${finding.advice}`;
     session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
   };
-  if ((await actions.cancel(printDroppedStart)) === 'nothing') {
+  if ((await actions.cancel(printDroppedStart, run)) === 'nothing') {
     if (json) session.printJson(noRunOutput, { phase: 'none' });
     session.printNotice('There is no unfinished run.');
     return;
   }
   if (shouldFollow) {
     session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+    for (const other of listUnfinished(await actions.readRuns()).filter(
+      ({ phase, cancelling }) => phase === 'paused' && cancelling === undefined,
+    ))
+      session.printNotice(`Run ${other.run} is still unfinished: proxroll status`);
   } else if (json) session.printJson(cancellingOutput, { cancelling: true });
   else session.print('The run is being cancelled. Watch it with: proxroll status --follow');
 }

@@ -117,7 +117,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         if (isStarting) session.print(`The service has been started for this run, and is checking the cluster. ${watchHint}\n\n`);
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), earlier, problems));
         notes.forEach((note) => session.print(note));
-        // The status of a drained node already says that scheduled runs are suspended.
+        // The status of a drained node already says what scheduled runs do meanwhile.
         if (findDrainedNode(state) === undefined && lostDrain === undefined) printNextScheduledRun(session, nextRun);
       }
       if (isInterrupted && service.known) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');

@@ -91,6 +91,7 @@ export const pause = named(
     kernelErrors: [optional(texts), 'The kernel errors that resuming accepts.'],
     guestsDown: [optional(numbers), 'The VMIDs of the guests that stay down if the run is resumed.'],
     unhealthyNodes: [optional(texts), 'The nodes whose storages a resumed run does not wait for.'],
+    stopsOtherRuns: [flag, 'True if somebody has used `pause` since, so that no other run starts.'],
     suspects: [optional(texts), 'The machines that the cause shows to be down or unhealthy.'],
     acceptable: [optional(acceptableFindings), 'The problems that `resume --accept` can override.'],
   }),

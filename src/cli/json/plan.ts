@@ -156,6 +156,7 @@ export const skippedMachines = list(
       why: [text, 'Why it is left out.', { as: 'reason' }],
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
+      isReserved: [flag, 'True if the machine waits for a paused run or a drained node.'],
       isExpected: [flag, 'True if the cause is no fault, for example a hold or a stopped guest.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],
       failedElsewhere: [optional(list(withheldUpdate)), 'The updates that it does not get because they have broken other machines.'],

@@ -19,6 +19,7 @@ import type { KernelWaitPolicy } from '../../model/cluster/kernel-waits.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
+import type { Reservation } from '../../model/run/reservation.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -311,6 +312,8 @@ type WithRunPurpose = {
   readonly approvedWithoutRestart?: readonly string[];
   /** What `proxroll rollback` takes back. The engine sets this too. */
   readonly rollback?: Rollback;
+  /** What other runs have reserved while they are paused. */
+  readonly reservations?: readonly Reservation[];
   /** The named schedule whose settings have been applied. */
   readonly runSchedule?: RunSchedule;
 };

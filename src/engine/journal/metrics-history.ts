@@ -86,7 +86,8 @@ export function addRunToMetricsHistory(before: MetricsHistory, state: RunState):
 }
 
 /** A run with targets says nothing about the other machines, and a schedule that upgrades no node must not hide that nobody does. */
-function countsForCluster({ targets, schedule }: RunState): boolean {
+function countsForCluster({ targets, schedule, plan }: RunState): boolean {
+  if (plan?.skippedMachines.some(({ isReserved }) => isReserved === true) === true) return false;
   return targets === undefined && schedule?.stages?.includes('nodes') !== false && schedule?.upgrade !== 'none';
 }
 

@@ -1,4 +1,4 @@
-/** Keeps the run that works the newest one, although a run that waits for its window lets others pass. */
+/** Keeps the run that works the newest one, although a paused run lets others pass. */
 import type { Ports } from '../../ports/ports.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { formatOrderMarker, listOrderMarkers, listRunFolders } from './counter.ts';

@@ -132,6 +132,7 @@ function reduceEvent(
       return {
         ...resumed,
         phase: 'running',
+        ...(resumed.patchedMeanwhile && forgetOutdatedBaselines(state, resumed.patchedMeanwhile)),
         resumes: state.resumes + 1,
         warnings: listLastingWarnings(state),
         resumedAtMs: at,
@@ -300,6 +301,8 @@ function reduceEvent(
         ...(state.announcedReboot === undefined ? {} : { announcedReboot: undefined }),
       };
     }
+    case 'pause.requested':
+      return paused === undefined ? {} : { paused: { ...paused, stopsOtherRuns: true } };
     case 'work.postponed': {
       const { type, step, ...postponed } = event;
       if (step !== undefined && showsStepHadNoEffect(event.code, steps.get(step))) holdStepWithoutEvents(steps, step, true);
@@ -329,6 +332,15 @@ function reduceEvent(
     default:
       throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);
   }
+}
+
+/** Another run has judged these machines since, and its damage must not be blamed on this run's nodes. */
+function forgetOutdatedBaselines(state: RunState, patched: readonly string[]): Pick<RunState, 'baselines' | 'patchedMeanwhile'> {
+  const done = patched.filter((title) => state.nodesDone.some(({ node }) => node === title));
+  return {
+    baselines: state.baselines.map((turn) => ({ ...turn, guests: turn.guests.filter(({ title }) => !patched.includes(title)) })),
+    patchedMeanwhile: [...new Set([...(state.patchedMeanwhile ?? []), ...done])],
+  };
 }
 
 /** Lists the unfinished steps of a parallel group that its new plan no longer contains. */

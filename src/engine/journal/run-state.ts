@@ -35,6 +35,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly mayHaveAlerted?: true;
   /** True if the run waited for a later maintenance window, so the available packages may have changed since it was planned. */
   readonly waitedForWindow?: true;
+  /** Set if other runs or a refresh went on during a pause. It lists the machines whose earlier turn another run has followed. */
+  readonly patchedMeanwhile?: readonly string[];
   /** True if the timer has resumed the run at least once. */
   readonly resumedByTimer?: true;
   /** The time at which a drain run reported its node as safe to work on. It stays set after `proxroll undrain`. */
@@ -131,6 +133,8 @@ export interface RecordedPause extends RunEventPayload<'run.paused'> {
   readonly isStepHeld?: true;
   /** True if a user asked for this pause while the run was waiting for its window. */
   readonly followsWindowWait?: true;
+  /** True if a person has used `proxroll pause` during this pause. */
+  readonly stopsOtherRuns?: true;
 }
 
 export type PlannedStepGroup = RunEventPayload<'steps.planned'>;
@@ -252,16 +256,15 @@ export function findNodeOfFailedStart(
   return kind === 'guest-moved' || (kind === 'guest-stopped' && last.from !== home) ? last.from : undefined;
 }
 
-export function isRunOver(state: RunState): boolean {
-  return state.phase === 'finished' || state.phase === 'abandoned';
+/** Puts first the unfinished run that a command means: one that works or is being cancelled, then one that needs a person, then the newest. */
+export function sortByUrgency(newestFirst: readonly RunState[]): readonly RunState[] {
+  const rank = ({ phase, paused, cancelling }: RunState): number =>
+    phase !== 'paused' || cancelling !== undefined ? 0 : includesWindowWait(paused) ? 2 : 1;
+  return [...newestFirst].sort((a, b) => rank(a) - rank(b));
 }
 
-/** Returns true if the run only waits for its window, with no temporary change and no guest or other machine in mid-turn. */
-export function canOtherRunsPass({ phase, paused, cancelling, temporaryChanges, waves, nodesDone, manualNode }: RunState): boolean {
-  const isWaiting = phase === 'paused' && paused?.code === 'window.closed' && cancelling === undefined && manualNode === undefined;
-  const isOpenTurn = ({ wave }: PlannedStepGroup): boolean =>
-    wave.startsWith('turn:') && !nodesDone.some(({ node }) => wave === `turn:${node}`);
-  return isWaiting && temporaryChanges.length === 0 && !waves.some(isOpenTurn);
+export function isRunOver(state: RunState): boolean {
+  return state.phase === 'finished' || state.phase === 'abandoned';
 }
 
 /** Returns the rollback for which the run has ended. If the run is the newest one, that rollback has yet to begin. */

@@ -12,7 +12,7 @@ import { JournalDamagedError, getJournalPath, parseJournal, readJournalText } fr
 import { isIdleRun } from './outcome.ts';
 import { isSuccessOfSchedule } from './unpatched-machines.ts';
 import { readRunHeader, type RunHeader } from './run-header.ts';
-import { isRunOver, type RunState } from './run-state.ts';
+import { isRunOver, sortByUrgency, type RunState } from './run-state.ts';
 import { deleteOrderMarkers } from './run-order.ts';
 import { maxRecentRunsToInspect, readRunIndex, writeRunIndex, type RunSummary } from './run-index.ts';
 
@@ -30,28 +30,28 @@ export function generateRunId(clock: Clock, random: RandomSource, isUsed: (run: 
 const markerPath = 'unfinished';
 
 /**
- * Returns the newest run that is neither finished nor abandoned. Any others only wait for their windows.
+ * Returns the unfinished run that a request means unless it names one.
  *
  * @throws JournalDamagedError
  */
 export async function findUnfinishedRun(store: StateStore): Promise<RunState | undefined> {
-  return (await listUnfinishedRuns(store, 1))[0];
+  return (await listUnfinishedRuns(store))[0];
 }
 
 /**
- * Lists the unfinished runs, newest first.
+ * Lists the unfinished runs, the most urgent first. That is the one which the resume marker names, if there is one.
  *
  * @throws JournalDamagedError
  */
-export async function listUnfinishedRuns(store: StateStore, maxCount = Infinity): Promise<readonly RunState[]> {
+export async function listUnfinishedRuns(store: StateStore): Promise<readonly RunState[]> {
   const states: RunState[] = [];
   for (const run of (await listRuns(store)).slice(-maxRecentRunsToInspect).reverse()) {
     if (await endsWithFinalEvent(store, run)) continue;
     const { state } = parseJournal(run, (await readJournalText(store, run)) ?? '');
     if (!isRunOver(state)) states.push(state);
-    if (states.length === maxCount) break;
   }
-  return states;
+  const marked = states.length > 1 ? await readResumeMarker(store) : undefined;
+  return [...states.filter(({ run }) => run === marked), ...sortByUrgency(states.filter(({ run }) => run !== marked))];
 }
 
 /** Returns the run ids oldest first, where a run counts as newer than those that have passed it. A recent run whose journal has no complete line never started and is omitted. */
@@ -114,13 +114,23 @@ export async function readRun(store: StateStore, run: string): Promise<StoredRun
     const hasRunningStep = state.phase === 'running' && [...state.steps.values()].some(({ status }) => status === 'in-flight');
     const liveState = {
       doing: hasRunningStep ? await readStepProgress(store, run) : undefined,
-      cancelling: isRunOver(state) ? undefined : await readCancelRequest(store),
+      cancelling: isRunOver(state) ? undefined : await readCancelRequestOf(store, run),
     };
     return { run, readable: true, state: { ...state, ...omitUndefined(liveState) } };
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return { run, readable: false, why: error.detail, ...omitUndefined({ before: error.before }) };
   }
+}
+
+/** The resume marker names the run that the service works on, or that `proxroll cancel` has addressed. */
+export async function readCancelRequestOf(store: StateStore, run: string): ReturnType<typeof readCancelRequest> {
+  const request = await readCancelRequest(store);
+  return request !== undefined && (await isRunAddressed(store, run)) ? request : undefined;
+}
+
+export async function isRunAddressed(store: StateStore, run: string): Promise<boolean> {
+  return run === ((await readResumeMarker(store)) ?? (await listRuns(store)).at(-1));
 }
 
 /** Returns the newest run, all unfinished runs and recent damaged runs, oldest first. For all other runs only the last line is read. */

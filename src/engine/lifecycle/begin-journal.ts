@@ -8,14 +8,19 @@ import { listUnfinishedRuns, writeResumeMarker } from '../journal/stored-runs.ts
 import type { RunEventListener } from '../run-context.ts';
 import type { Runtime } from '../runtime.ts';
 import { moveRunToEnd } from '../journal/run-order.ts';
+import { markAsPassed } from './other-runs.ts';
 
 type RunBeginning = Omit<RunEventPayload<'run.began'>, 'type' | 'counter' | 'version' | 'protectedGuests'>;
 
 /** From then on, the run resumes after a crash. */
 export async function beginJournal(runtime: Runtime, beginning: RunBeginning, onEvent: RunEventListener): Promise<Journal> {
   const { store, clock } = runtime.ports;
-  // Only the newest runs are searched for unfinished ones, so those that wait for a window must stay among them.
-  for (const { run } of [...(await listUnfinishedRuns(store))].reverse()) await moveRunToEnd(runtime.ports, run);
+  const paused = await listUnfinishedRuns(store);
+  for (const state of [...paused].reverse()) {
+    await markAsPassed(store, state);
+    // Only the newest runs are searched for unfinished ones, so it must stay among them.
+    await moveRunToEnd(runtime.ports, state.run);
+  }
   const protectedGuests = listProtectedGuests(runtime.config);
   const began = {
     type: 'run.began' as const,
@@ -23,6 +28,7 @@ export async function beginJournal(runtime: Runtime, beginning: RunBeginning, on
     version: runtime.version,
     ...beginning,
     ...(protectedGuests.length === 0 ? {} : { protectedGuests }),
+    ...(paused.length === 0 ? {} : { pausedRuns: paused.map(({ run }) => run) }),
   };
   const journal = await Journal.begin(store, clock, began);
   journal.listen(onEvent);

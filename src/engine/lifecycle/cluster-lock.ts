@@ -72,6 +72,8 @@ export async function acquireClusterLock(
   return retryTransientErrors(
     { ...retry, headline, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
+      const drain = await findOwnDrain(localShell, runtime);
+      if (drain !== undefined) return { kind: 'taken', lock: shareLockOfDrain(localShell, drain) };
       const holder = (await findDrainHolder(localShell, cluster, run)) ?? (await tryAcquire(localShell, clock, run));
       if (holder !== undefined) return { kind: 'busy', holder };
       await writeClusterLockHolderFile(localShell, {
@@ -127,6 +129,17 @@ export async function keepClusterLockAlive(
   });
 }
 
+async function findOwnDrain(localShell: HostShell, { config: { reservations = [] } }: Runtime): Promise<string | undefined> {
+  if (reservations.length === 0) return undefined;
+  const holder = findForeignDrainLock(await runQuery(localShell, clusterLockHolderQuery), undefined);
+  return reservations.find(({ run }) => run === holder?.run)?.run;
+}
+
+/** The lock of a drain never expires, so it keeps the other nodes out of a run beside that drain too, and stays in place afterwards. */
+function shareLockOfDrain(localShell: HostShell, drain: string): ClusterLock {
+  return { refresh: () => findOtherHolder(localShell, drain), release: () => Promise.resolve() };
+}
+
 /** The holder's file protects a drained node even if the lock directory is gone. It is read again only if the cluster state leaves doubt. */
 async function findDrainHolder(localShell: HostShell, { lock }: ClusterState, run: string): Promise<string | undefined> {
   if (lock.known && findForeignDrainLock(lock.value, run) === undefined) return undefined;
@@ -175,21 +188,22 @@ async function tryRefresh(localShell: HostShell): Promise<boolean> {
   }
 }
 
+async function findOtherHolder(localShell: HostShell, run: string): Promise<string | undefined> {
+  const holder = await runQuery(localShell, clusterLockHolderQuery);
+  if (holder === 'free') return 'an unknown holder (this run is no longer recorded as the owner)';
+  return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
+}
+
 function createLockHandle(localShell: HostShell, run: string): ClusterLock {
-  const otherHolder = async () => {
-    const holder = await runQuery(localShell, clusterLockHolderQuery);
-    if (holder === 'free') return 'an unknown holder (this run is no longer recorded as the owner)';
-    return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
-  };
   return {
     refresh: async () => {
       await refreshClusterLock(localShell);
       await takeFolder(localShell);
-      return otherHolder();
+      return findOtherHolder(localShell, run);
     },
     release: async () => {
       try {
-        if ((await otherHolder()) !== undefined) return;
+        if ((await findOtherHolder(localShell, run)) !== undefined) return;
         await removeClusterLockHolderFile(localShell);
         await removeClusterLock(localShell);
       } catch (error) {

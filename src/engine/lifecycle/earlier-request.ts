@@ -5,12 +5,11 @@
  */
 import { tryQuery } from '../../clients/core/query.ts';
 import { proxrollServiceStateQuery } from '../../clients/linux/proxroll-units.ts';
-import { listRuns, readResumeMarker, findUnfinishedRun } from '../journal/stored-runs.ts';
+import { findUnfinishedRun, isRunAddressed } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
 import { clearControlRequest, readAddressedRequest } from './control-requests.ts';
 import { findRunAwaitingRollback } from './take-over.ts';
-import type { StateStore } from '../../ports/store.ts';
-import { canGuestRunsPass } from '../schedules/passing.ts';
+import { canBePassed } from '../schedules/reservations.ts';
 
 /** The caller must hold the run lock, and must not have acted on any request yet. */
 export async function discardEarlierRequest(runtime: Runtime): Promise<void> {
@@ -22,7 +21,7 @@ export async function discardEarlierRequest(runtime: Runtime): Promise<void> {
   const isOpen =
     unfinished === undefined ? (await findRunAwaitingRollback(store)) !== undefined : unfinished.phase !== 'paused' || request.endsRun;
   // The request may have been meant for a run that has passed this one.
-  const isForOtherRun = unfinished !== undefined && canGuestRunsPass(unfinished) && !(await isRunAddressed(store, unfinished.run));
+  const isForOtherRun = unfinished !== undefined && canBePassed(unfinished) && !(await isRunAddressed(store, unfinished.run));
   if (isOpen && !isForOtherRun) return;
   // A request for this start may have replaced the earlier one meanwhile.
   const current = await readAddressedRequest(store);
@@ -34,9 +33,4 @@ async function isOwnInvocation(invocation: string | undefined, { ports: { shell 
   if (invocation === undefined) return false;
   const service = await tryQuery({ shell, host: { name: 'this node', own: true } }, proxrollServiceStateQuery);
   return !service.known || (service.value.active && service.value.invocation === invocation);
-}
-
-/** `proxroll cancel` names a paused run in the resume marker. */
-async function isRunAddressed(store: StateStore, run: string): Promise<boolean> {
-  return run === ((await readResumeMarker(store)) ?? (await listRuns(store)).at(-1));
 }

@@ -74,6 +74,8 @@ export interface RunOptions {
   readonly trigger: RunTrigger;
   /** The user who starts or resumes the run, if known. */
   readonly by?: string;
+  /** The unfinished run that this user wants to continue. No other run then begins or continues. */
+  readonly run?: string;
   /** The reason that this user gave for a new run. */
   readonly reason?: string;
   /** Set if neither the timer nor a command of proxroll has started the service. */

@@ -12,11 +12,17 @@ export interface Requester {
   readonly by?: string;
   readonly reason?: string;
   readonly refreshed?: readonly CompletedListRefresh[];
+  /** The unfinished run that the command is about. */
+  readonly run?: string;
 }
 
 /** The file is also written for an unknown user, because its absence means that the service was started with `systemctl start`. */
-export async function saveRequester(store: StateStore, { by = '', reason = '', refreshed = [] }: Requester): Promise<void> {
-  await store.write(requesterPath, `${by}\n${reason}\n${refreshed.length === 0 ? '' : `${JSON.stringify(refreshed)}\n`}`);
+export async function saveRequester(store: StateStore, { by = '', reason = '', refreshed = [], run }: Requester): Promise<void> {
+  const details = [
+    ...(refreshed.length === 0 && run === undefined ? [] : [JSON.stringify(refreshed)]),
+    ...(run === undefined ? [] : [run]),
+  ];
+  await store.write(requesterPath, [by, reason, ...details, ''].join('\n'));
 }
 
 export async function clearRequester(store: StateStore): Promise<void> {
@@ -28,8 +34,13 @@ export async function readAndClearRequester(store: StateStore): Promise<Requeste
   const text = await store.read(requesterPath);
   await clearRequester(store);
   if (text === undefined) return undefined;
-  const [by, reason, refreshes = ''] = text.split('\n');
-  return omitUndefined({ by: parseUserName(by), reason: sanitizeRunReason(reason), refreshed: parseRefreshes(refreshes) });
+  const [by, reason, refreshes = '', run = ''] = text.split('\n');
+  return omitUndefined({
+    by: parseUserName(by),
+    reason: sanitizeRunReason(reason),
+    refreshed: parseRefreshes(refreshes),
+    run: run || undefined,
+  });
 }
 
 /** A missing or damaged line only means that the run refreshes the lists itself. */

@@ -27,6 +27,7 @@ import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { runThenReleaseLock } from './release-run.ts';
 import { moveRunToEnd } from '../journal/run-order.ts';
 import { findOfflineNodePause } from '../schedules/waiting-runs.ts';
+import { readChangesDuringPause } from './other-runs.ts';
 
 /**
  * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
@@ -80,6 +81,7 @@ export async function resumeRun(
       ...(startsIgnoringWindows ? { ignoreWindows: true } : {}),
       ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
       ...omitUndefined({ accepted }),
+      ...(await readChangesDuringPause(store, unfinished)),
     });
     return executeRun(
       runtime,

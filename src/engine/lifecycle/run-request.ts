@@ -7,7 +7,7 @@ import { formatStageName } from '../../config/old-spellings/names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findUnfinishedRun } from '../journal/stored-runs.ts';
 import type { RollbackRequest } from '../../model/run/rollback.ts';
-import { canGuestRunsPass } from '../schedules/passing.ts';
+import { canBePassed } from '../schedules/reservations.ts';
 
 /** `EnvironmentFile=` in `proxroll.service` refers to this file in the state directory. */
 const path = 'request.env';
@@ -85,7 +85,7 @@ export async function hasRunOptions(store: StateStore): Promise<boolean> {
 export async function deleteRequestOfWaitingRun(store: StateStore): Promise<void> {
   const request = await store.read(path);
   const run = request === undefined || /[= ](-c|--renew)\s/.test(request) ? undefined : await findUnfinishedRun(store);
-  if (run !== undefined && canGuestRunsPass(run)) await deleteRunRequest(store);
+  if (run !== undefined && canBePassed(run)) await deleteRunRequest(store);
 }
 
 /**

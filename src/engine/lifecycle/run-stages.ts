@@ -38,7 +38,7 @@ import { listSkippedMachines } from '../journal/skipped-machines.ts';
 import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
-import { isRunBoundToPlan } from '../../gates/plan-revision.ts';
+import { isRunBoundToPlan, mayHaveNewerLists } from '../../gates/plan-revision.ts';
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
 import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../planning/admit-revision.ts';
@@ -89,11 +89,11 @@ export async function runAllStages(
   if (awaitsAdmission) await runHooksBeforeRun(context);
   // The guests are left alone once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
   if (!hasAnyNodeTurnBegun(context)) {
-    if (getAdmittedPlan(context).machines?.some(({ beforeNodes }) => beforeNodes) === true) await replanMachinesInLaterWindow(context);
+    if (getAdmittedPlan(context).machines?.some(({ beforeNodes }) => beforeNodes) === true) await replanMachinesAfterPause(context);
     for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
   }
   await nodes.execute(context, wasPaused);
-  await replanMachinesInLaterWindow(context);
+  await replanMachinesAfterPause(context);
   await endRejectionsOfGoneGuests(context);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
   await warnOfUnavailableSecurityUpdates(context);
@@ -240,10 +240,10 @@ function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
  *
  * @throws PauseError if the new plans are not admitted.
  */
-async function replanMachinesInLaterWindow(context: RunContext): Promise<void> {
+async function replanMachinesAfterPause(context: RunContext): Promise<void> {
   const { config, stages } = context.runtime;
   const state = context.state();
-  if (state.waitedForWindow !== true) return;
+  if (!mayHaveNewerLists(state)) return;
   const plan = getAdmittedPlan(context);
   // Only the stages that have package lists can fall behind a repository.
   const later = stages.later.filter((stage) => stage.refresh !== undefined);

@@ -9,7 +9,7 @@ import { readCancelRequest, readControlRequest } from './control-requests.ts';
 import { discardEarlierRequest } from './earlier-request.ts';
 import { saveLastStartAttempt } from './last-start.ts';
 import { releaseLeftoverClusterLock } from './cluster-lock.ts';
-import { listUnfinishedRuns, readResumeMarker, removeStaleResumeMarker, findUnfinishedRun } from '../journal/stored-runs.ts';
+import { listUnfinishedRuns, readResumeMarker, removeStaleResumeMarker } from '../journal/stored-runs.ts';
 import { wrapShellToAbortQueriesOnStop } from '../steps/unresponsive-hosts.ts';
 import {
   createDrainRuntime,
@@ -37,8 +37,10 @@ import { withApprovedVersions } from '../planning/approved-versions.ts';
 import { explainUnknownSchedule, withSchedule } from '../schedules/apply-schedule.ts';
 import { dropWaitingStarts, type ScheduleTurn, endScheduleTurn, takeScheduleTurn } from '../schedules/take-turns.ts';
 import { findSchedule } from '../../config/schedules.ts';
-import { getScheduleName, type RunSchedule } from '../../model/run/run-schedule.ts';
-import { canGuestRunsPass, canSchedulePass } from '../schedules/passing.ts';
+import type { RunSchedule } from '../../model/run/run-schedule.ts';
+import { canBePassed, findRunAhead, holdsUpRequest } from '../schedules/reservations.ts';
+import { describeHoldingRun, getHoldUpAdvice } from '../../model/run/schedule-status.ts';
+import { withReservations } from './other-runs.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -83,18 +85,19 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
 
 /** @param schedule - The settings of a new run. An unfinished run keeps its own. */
 async function startOrResumeLocked(
-  runtime: Runtime,
+  base: Runtime,
   options: RunOptions,
   schedule: RunSchedule | undefined,
-  { heldUp, begins }: ScheduleTurn,
+  turn: ScheduleTurn,
 ): Promise<RunExecutionResult> {
-  const { store } = runtime.ports;
+  const { store } = base.ports;
+  const { heldUp } = turn;
   const undrain = await readAndClearUndrainRequest(store);
   const trigger = options.trigger.kind === 'operator' ? { ...options.trigger, ...omitUndefined({ undrain }) } : options.trigger;
-  const hold = await readClusterHoldForScheduledRun(trigger, runtime);
-  const unfinished =
-    (await findRunToContinue(store, runtime.config, trigger.kind === 'timer' ? begins : options.schedule)) ??
-    (await completeInterruptedHandover(runtime, options));
+  const hold = await readClusterHoldForScheduledRun(trigger, base);
+  const all = await listUnfinishedRuns(store);
+  const unfinished = (await findRunToContinue(all, base, options, turn)) ?? (await completeInterruptedHandover(base, options));
+  const runtime = withReservations(base, all, unfinished);
   const drainedNode = unfinished && findDrainedNode(unfinished)?.node;
   const run = unfinished === undefined ? undefined : { ...unfinished, drainedNode, cancelling: await readCancelRequest(store) };
   // A process that died while it was pausing has left the resume marker behind, which would start the service after every boot.
@@ -117,6 +120,9 @@ async function startOrResumeLocked(
     await releaseLeftoverClusterLock(runtime, ended);
     return describeEndedRun(ended);
   }
+  const ahead = unfinished && findRunAhead(unfinished, all);
+  if (ahead !== undefined)
+    return refuseStart(describeRefusedResume(`the run waits for ${describeHoldingRun(ahead)}`, getHoldUpAdvice(ahead)), options);
   if (unfinished?.handover !== undefined)
     return replacing === undefined
       ? handOverRun(runtime, options, unfinished, unfinished.handover)
@@ -128,6 +134,8 @@ async function startOrResumeLocked(
   if (trigger.kind === 'timer') return beginPatchRun(admitted, options);
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (trigger.undrain !== undefined) return refuseUndrain(trigger.undrain);
+  if (options.run !== undefined)
+    return refuseStart(describeRefusedResume(`run ${options.run} has already ended`, 'proxroll status'), options);
   // A schedule that has been removed since the command was typed must not turn into a run for everything.
   if (options.schedule !== undefined && findSchedule(runtime.config, options.schedule) === undefined)
     return refuseStart(
@@ -139,25 +147,25 @@ async function startOrResumeLocked(
   return beginPatchRun(admitted, options);
 }
 
-/**
- * Returns the unfinished run, unless all of them only wait for their windows and this start is meant for another run.
- *
- * @param schedule - The schedule that is to begin a run.
- */
+/** Returns the unfinished run that this start is about, or `undefined` if it is to begin a run beside the paused ones. */
 async function findRunToContinue(
-  store: StateStore,
-  config: Runtime['config'],
-  schedule: string | undefined,
+  unfinished: readonly RunState[],
+  { config, ports: { store } }: Runtime,
+  { trigger, schedule, run: requested }: RunOptions,
+  { begins, resumes }: ScheduleTurn,
 ): Promise<RunState | undefined> {
-  const newest = await findUnfinishedRun(store);
-  if (newest === undefined || !canGuestRunsPass(newest)) return newest;
+  const [first] = unfinished;
+  if (first?.phase !== 'paused') return first;
   // A process that has died at the very end of another run has left that run's marker, and its clean-up comes first.
   const marked = await readResumeMarker(store);
-  if (marked !== undefined) return marked === newest.run ? newest : undefined;
-  if (schedule === undefined) return newest;
-  return (await listUnfinishedRuns(store)).find(
-    (run) => getScheduleName(run) === schedule || !canSchedulePass(run, config.schedules[schedule]),
-  );
+  const named = (marked !== undefined && canBePassed(first) ? marked : undefined) ?? requested ?? resumes;
+  if (named !== undefined) return unfinished.find(({ run }) => run === named);
+  if (trigger.kind === 'timer') return begins === undefined ? first : undefined;
+  return unfinished.find((state) => holdsUpRequest(state, { schedule, isDrain: trigger.drain !== undefined }, config));
+}
+
+function describeRefusedResume(headline: string, advice: string): Finding {
+  return { check: 'lock', severity: 'blocker', subject: 'cluster', headline, evidence: '', advice };
 }
 
 async function beginPatchRun(runtime: Runtime, options: RunOptions): Promise<RunExecutionResult> {

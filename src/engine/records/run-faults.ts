@@ -21,6 +21,8 @@ export function updateFaults(record: MachineRecord, state: RunState): MachineRec
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
   if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
   if (result === undefined && state.phase === 'abandoned') return record;
+  if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && subject === record.title) === true)
+    return record;
   const skip = findFault(record.title, state) ?? findWaitForOtherMachines(record, state) ?? findRebootStillLeft(record, state);
   const unfinished = record.unfinished?.filter(
     (work) => (work.result === 'skipped' && skip !== undefined) || !hasWorkSucceeded(work, record, state),

@@ -33,10 +33,11 @@ export function toMachineBaseline({ vmid, kind, ...baseline }: GuestHealthBaseli
 export function listPatchedMachines(
   context: RunContext,
 ): readonly { readonly machinePlan: MachinePlan; readonly stage: MachinePatchStage }[] {
-  const { plan, nodesDone } = context.state();
+  const { plan, nodesDone, patchedMeanwhile = [] } = context.state();
   const succeeded = new Set(
     nodesDone.flatMap(({ node, failed, isSkippedForFault }) => (failed === true || isSkippedForFault === true ? [] : [node])),
   );
+  for (const title of patchedMeanwhile) succeeded.delete(title);
   return (plan?.machines ?? []).flatMap((machinePlan) => {
     const stage = context.runtime.stages.later.find(({ name }) => name === machinePlan.stage);
     return stage !== undefined && succeeded.has(machinePlan.node) ? [{ machinePlan, stage }] : [];

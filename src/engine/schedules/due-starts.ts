@@ -57,8 +57,10 @@ export interface UnfinishedRunFacts {
   /** This is missing if the run was interrupted or is being cancelled, so that any start continues it. */
   readonly pause: HoldingRun | undefined;
   readonly letsOthersPass: boolean;
-  /** These schedules may pass the run even if others may not. */
-  readonly passingSchedules?: readonly string[];
+  /** The schedules that begin no run beside it, although it lets others pass. By default, that is its own. */
+  readonly heldSchedules?: readonly string[];
+  /** True if another run has reserved the nodes that this one needs. */
+  readonly waitsForOtherRun?: boolean;
   readonly isWindowOpen: boolean;
   /** The opening of the window that the run waits for. */
   readonly resumesAtMs: number | undefined;
@@ -76,26 +78,25 @@ export function isResumeDue({ schedule, isWindowOpen, resumesAtMs }: UnfinishedR
   return resumesAtMs !== undefined && isWindowOpen && (resumesAtMs <= nowMs || due.includes(schedule));
 }
 
-/** Returns the run that keeps a schedule from beginning a new one. No schedule has two runs. */
+/** Returns the run that keeps a schedule from beginning a new one. */
 export function findHoldingRun(schedule: string, runs: readonly UnfinishedRunFacts[]): UnfinishedRunFacts | undefined {
-  return runs.find((run) => !letsPass(run, schedule) || run.schedule === schedule);
-}
-
-function letsPass({ letsOthersPass, passingSchedules = [] }: UnfinishedRunFacts, schedule: string): boolean {
-  return letsOthersPass || passingSchedules.includes(schedule);
+  return runs.find((run) => !run.letsOthersPass || (run.heldSchedules ?? [run.schedule]).includes(schedule));
 }
 
 export function decideTimerStart({ queue, due }: QueueUpdate, runs: readonly UnfinishedRunFacts[], nowMs: number): TimerStartDecision {
   const exclusive = runs.find(({ letsOthersPass }) => !letsOthersPass);
   if (exclusive !== undefined && exclusive.pause === undefined) return { kind: 'resume', run: exclusive.run };
   const resumed = runs
-    .filter((run) => run === exclusive || runs.every((other) => letsPass(other, run.schedule)))
+    .filter((run) => run === (exclusive ?? run) && run.waitsForOtherRun !== true)
     .find((run) => isResumeDue(run, due, nowMs));
   if (resumed !== undefined)
     return { kind: 'resume', run: resumed.run, ...(resumed.isStartedByTimer ? { usesStartOf: resumed.schedule } : {}) };
   const start = queue.waiting.find(({ name }) => findHoldingRun(name, runs) === undefined);
   if (start !== undefined) return { kind: 'begin', start };
   // systemd fires the timer again right after a run if a start has passed meanwhile. That start is already in the queue.
-  const hasNewStart = due.length > 0 || runs.some((run) => isResumeDue(run, due, nowMs));
-  return exclusive !== undefined && hasNewStart ? { kind: 'held-up' } : { kind: 'not-due' };
+  const isHeldUp = (name: string): boolean => {
+    const run = findHoldingRun(name, runs);
+    return run !== undefined && (run === exclusive || run.pause?.waitsFor !== 'window' || run.schedule !== name);
+  };
+  return due.some(isHeldUp) || runs.some((run) => isResumeDue(run, due, nowMs)) ? { kind: 'held-up' } : { kind: 'not-due' };
 }

@@ -16,7 +16,7 @@ import { hadNothingToDo, listUnpatchedMachines } from '../journal/unpatched-mach
 import { readApproval } from '../planning/approval.ts';
 import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
 import { describePausedRun, findScheduleOfRun } from './holding-run.ts';
-import { canSchedulePass } from './passing.ts';
+import { holdsUpSchedule } from './reservations.ts';
 import { describeInterruptedStart } from './interrupted-start.ts';
 import { readScheduleQueue } from './queue.ts';
 import { readLastFailedStart } from './failed-starts.ts';
@@ -87,7 +87,7 @@ export async function readScheduleStatuses(
               }
             : undefined),
         heldUpBy: unfinished
-          .flatMap((state) => (canSchedulePass(state, settings) ? [] : (describePausedRun(state) ?? [])))
+          .flatMap((state) => (holdsUpSchedule(state, name, config) ? (describePausedRun(state) ?? []) : []))
           .find((run) => isScheduleHeldUp(name, run)),
       }),
     };

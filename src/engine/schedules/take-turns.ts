@@ -17,7 +17,6 @@ import type { Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, type RunSchedule } from '../../model/run/run-schedule.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { moveRunToEnd } from '../journal/run-order.ts';
 import { listRuns } from '../journal/stored-runs.ts';
 import { readCancelRequest } from '../lifecycle/control-requests.ts';
 import type { RunOptions } from '../lifecycle/execute-run.ts';
@@ -51,6 +50,8 @@ import { listStartsLostToOutage, recordFailedStarts } from './failed-starts.ts';
 export interface ScheduleTurn {
   /** The name of the schedule whose run the timer begins. */
   readonly begins?: string;
+  /** The unfinished run that the timer continues. */
+  readonly resumes?: string;
   /** Its settings, unless it is the default schedule. */
   readonly schedule?: RunSchedule;
   /** If this is set, the start must be refused for this reason. */
@@ -88,8 +89,7 @@ export async function takeScheduleTurn(
       return { heldUp: due };
     case 'resume':
       await recordResumeAttempt(ports, decision.run);
-      await moveRunToEnd(ports, decision.run);
-      return {};
+      return { resumes: decision.run };
     case 'begin': {
       const { start } = decision;
       await clearUnmatchedStart(runtime);

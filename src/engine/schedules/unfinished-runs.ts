@@ -1,16 +1,15 @@
 /** Reads what each unfinished run waits for, and when the timer continues it. */
-import { applyRunSchedule } from '../../config/schedules.ts';
+import { applyRunSchedule, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
 import type { Ports } from '../../ports/ports.ts';
-import { canOtherRunsPass, type RunState } from '../journal/run-state.ts';
-import { listUnfinishedRuns } from '../journal/stored-runs.ts';
-import { readCancelRequest } from '../lifecycle/control-requests.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { listUnfinishedRuns, readCancelRequestOf } from '../journal/stored-runs.ts';
 import { hasRunOptions } from '../lifecycle/run-request.ts';
 import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
 import type { UnfinishedRunFacts } from './due-starts.ts';
 import { describePausedRun } from './holding-run.ts';
-import { listPassingSchedules } from './passing.ts';
+import { canBePassed, findRunAhead, holdsUpSchedule } from './reservations.ts';
 
 interface Environment {
   readonly config: Config;
@@ -20,24 +19,27 @@ interface Environment {
 /** This file has the time at which the timer last tried to continue the run. A hold or a busy cluster leaves no trace in the journal. */
 const getAttemptPath = (run: string): string => `runs/${run}/resume-attempt`;
 
-/** The newest run comes first. */
+/** The most urgent run comes first. */
 export async function readUnfinishedRunFacts(environment: Environment): Promise<readonly UnfinishedRunFacts[]> {
   const { store, clock } = environment.ports;
   const facts: UnfinishedRunFacts[] = [];
-  for (const state of await listUnfinishedRuns(store)) {
-    const isNewest = facts.length === 0;
-    const pause = describePausedRun({ ...state, cancelling: isNewest ? await readCancelRequest(store) : undefined });
+  const unfinished = await listUnfinishedRuns(store);
+  for (const state of unfinished) {
+    const pause = describePausedRun({ ...state, cancelling: await readCancelRequestOf(store, state.run) });
     const own = { ...environment, config: applyRunSchedule(environment.config, state.schedule) };
     // The options of a manual run would apply to the next run too.
-    const mayBePassed = pause !== undefined && !(isNewest && (await hasRunOptions(store)));
+    const mayBePassed = pause !== undefined && !(facts.length === 0 && (await hasRunOptions(store)));
     facts.push({
       run: state.run,
       schedule: getScheduleName(state),
       isStartedByTimer: state.trigger === 'timer',
       lastAtMs: state.lastAtMs,
       pause,
-      letsOthersPass: mayBePassed && canOtherRunsPass(state),
-      passingSchedules: mayBePassed ? listPassingSchedules(state, environment.config) : [],
+      letsOthersPass: mayBePassed && canBePassed(state),
+      heldSchedules: listSchedules(environment.config).flatMap(({ name }) =>
+        holdsUpSchedule(state, name, environment.config) ? name : [],
+      ),
+      waitsForOtherRun: findRunAhead(state, unfinished) !== undefined,
       isWindowOpen: getConfiguredWindowStatus(own.config, clock.now()).kind !== 'closed',
       resumesAtMs: pause?.waitsFor === 'window' ? await readResumeTimeMs(own, state) : undefined,
     });

@@ -1,4 +1,4 @@
-/** Keeps a run that waits for its window from continuing: on request, or because a node is off. */
+/** Keeps the timer from continuing or passing a paused run: on request, or because a node is off. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
@@ -12,39 +12,53 @@ import { createUserRequestedPauseError } from '../lifecycle/control-requests.ts'
 import type { Runtime } from '../runtime.ts';
 import { createNextWindowPause } from '../safety/time-left.ts';
 import { describePausedRun } from './holding-run.ts';
-import { canGuestRunsPass } from './passing.ts';
+import { canBePassed } from './reservations.ts';
 
 async function listWaitingRuns(store: Ports['store']): Promise<readonly RunState[]> {
   return (await readLatestAndUnfinishedRuns(store)).flatMap((stored) =>
-    stored.readable && describePausedRun(stored.state)?.waitsFor === 'window' ? [stored.state] : [],
+    stored.readable && isLeftToTimer(stored.state) ? [stored.state] : [],
   );
 }
 
-/** Makes the runs that wait for a window wait for `proxroll resume` instead. No process executes them that could read a request. */
+function isLeftToTimer(state: RunState): boolean {
+  return describePausedRun(state)?.waitsFor === 'window' || canBePassed(state);
+}
+
+/** Makes the paused runs wait for a person, and stop all others. No process executes them that could read a request. */
 export async function pauseWaitingRuns({ store, clock }: Ports, by: string | undefined): Promise<'paused' | 'idle' | 'busy'> {
   if ((await listWaitingRuns(store)).length === 0) return 'idle';
   const lock = await store.lock('run');
   if (lock === 'busy') return lock;
   try {
     const { code, reason } = createUserRequestedPauseError('it was waiting for its next window');
-    for (const { run, paused } of await listWaitingRuns(store)) {
+    const runs = await listWaitingRuns(store);
+    for (const { run, paused } of runs) {
       const journal = await Journal.open(store, clock, run);
-      await journal.record({ type: 'run.paused', code, ...reason, ...omitUndefined({ by, step: paused?.step }) });
+      await journal.record(
+        paused?.code === 'window.closed'
+          ? { type: 'run.paused', code, ...reason, ...omitUndefined({ by, step: paused.step }) }
+          : { type: 'pause.requested', ...omitUndefined({ by }) },
+      );
     }
-    return 'paused';
+    return runs.some(({ paused }) => paused?.code === 'window.closed') ? 'paused' : 'idle';
   } finally {
     await lock.release();
   }
 }
 
 /**
- * Returns a pause until the following window if a node that the run needs is off. Had the run continued, it would pause for a person and
- * hold up every schedule, even after that node is back.
+ * Returns a pause until the following window if a node that the run needs is off. Had the run continued, it might pause for a person,
+ * even after that node is back.
  */
 export function findOfflineNodePause({ stages, config, ports }: Runtime, state: RunState, cluster: ClusterState): PauseError | undefined {
   const { run, only, plan, temporaryChanges } = state;
   const offline = cluster.nodes.filter(({ online }) => !online);
-  if (offline.length === 0 || config.windows.length === 0 || (plan?.nodePlans ?? []).length === 0 || !canGuestRunsPass(state))
+  if (
+    offline.length === 0 ||
+    config.windows.length === 0 ||
+    (plan?.nodePlans ?? []).length === 0 ||
+    describePausedRun(state)?.waitsFor !== 'window'
+  )
     return undefined;
   const findings = stages.nodes.check(cluster, config, { run, only, temporaryChanges, accepted: listAcceptedIds(state) });
   const node = offline.find(({ name }) => findings.some((finding) => finding.subject === name && isBlockingFinding(finding)));

@@ -209,6 +209,8 @@ export interface SkipReason {
   readonly upToDate?: true;
   /** True if the cause is no fault, for example a hold or a stopped guest. It does not prevent the success of a schedule. */
   readonly isExpected?: true;
+  /** True if a paused run has reserved the machine, so that it was not inspected. */
+  readonly isReserved?: true;
   /** True if the machine has updates, but gets none of them, for example because of `upgrade: security`. */
   readonly hasSkippedUpdates?: true;
   /** The updates that the machine does not get because the run keeps to the versions of an approval. */

@@ -79,6 +79,8 @@ export type RunEvent =
       readonly settings?: readonly string[];
       /** The VMIDs and names in the configuration's entries that may protect a guest. It is missing if there are none, and up to 0.4.0. */
       readonly protectedGuests?: readonly string[];
+      /** The runs that were paused when this one began. */
+      readonly pausedRuns?: readonly string[];
     }
   /**
    * A new process continues the run after a pause, a crash or the reboot of the local node. `settings` is present only if they have
@@ -99,6 +101,8 @@ export type RunEvent =
       /** Set if the user in `by` allowed the rest of the run to work outside the maintenance windows (`--now`). */
       readonly ignoreWindows?: true;
       readonly resumedByTimer?: true;
+      /** The machines that other runs have patched during the pause. It is empty if only their package lists have changed. */
+      readonly patchedMeanwhile?: readonly string[];
       /** If this is set, the run does no further work of its own. It is ended, and this rollback then begins. */
       readonly handover?: RollbackHandover;
     }
@@ -306,6 +310,8 @@ export type RunEvent =
       readonly by?: string;
       readonly votes?: QuorumVotes;
     })
+  /** A person has used `proxroll pause` while the run was paused for a problem, which stops the other runs too. */
+  | { readonly type: 'pause.requested'; readonly by?: string }
   /** From here on, the run only undoes its temporary changes, and then ends with `run.abandoned`. */
   | (Postponement & { readonly type: 'work.postponed'; readonly step?: StepId })
   /** `after` describes where the guests ended up, and `unhealthy` lists what the final health check found. */

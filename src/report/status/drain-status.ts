@@ -74,7 +74,7 @@ export function formatMovedGuests({ movedGuests }: DrainStatus): string {
 }
 
 export function formatSuspendedRunsNotice(node: string): string {
-  return `scheduled runs are suspended until ${node} is back in service`;
+  return `scheduled runs patch no node until ${node} is back in service`;
 }
 
 export function formatUndrainCommand(node: string): string {

@@ -130,7 +130,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'node.drained': {
     means:
-      '`proxroll drain` has emptied a node, and it is safe to work on it, reboot it or power it off. No other run starts until the node is back in service.',
+      '`proxroll drain` has emptied a node, and it is safe to work on it, reboot it or power it off. No node is patched until it is back in service.',
     fix: 'When your work is done and the node is up, run `proxroll undrain NODE`.',
     more: 'HA maintenance mode and `noout` stay set across reboots. `proxroll cancel` also ends the maintenance, but does not verify the node first. So that no guest returns early, `/etc/systemd/system/pve-ha-lrm.service.d/proxroll-maintenance.conf` keeps the HA service of the node from starting; a patch run may use that file too. It stays if you end the maintenance yourself or cancel while the node is off. In that case, remove it, reload systemd and start `pve-ha-lrm`. Guests with the `leave` policy are still running, so shut the node down cleanly. An enabled ProxLB starts at every boot, and may move guests there.',
   },

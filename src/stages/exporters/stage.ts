@@ -221,6 +221,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
     }
     return { machines, skippedMachines: skipped };
   },
+  affectsNodes: true,
   listConfiguredMachines: (config, cluster) =>
     cluster.guests.known
       ? exporterNames.flatMap((kind) =>

@@ -57,6 +57,8 @@ import { findLastLockWait, readForeignLock } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
 import { readUsedReservationBytes, readZfsSnapshotsOfStep } from './rollback/zfs-volumes.ts';
+import { findDependentReservation, toReservedSkip } from '../../gates/reservations.ts';
+import { skipReservedMachines } from './reserved-machines.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -138,7 +140,8 @@ export function createOsPatchingStage(
 ): MachinePatchStage {
   const select = (config: Config, cluster: ClusterState) =>
     skipGuestsWithoutBackup(skipCommandOnlyMachines(selectAll(config, cluster), config), config, cluster);
-  const selectForRun = ({ config, targets }: Runtime, cluster: ClusterState) => selectTargets(select(config, cluster), name, targets);
+  const selectForRun = ({ config, targets }: Runtime, cluster: ClusterState) =>
+    selectTargets(skipReservedMachines(select(config, cluster), config, cluster), name, targets);
   return {
     name,
     steps,
@@ -300,6 +303,8 @@ async function planStage(
       guests: guestsWithDisks,
       canStopGuests: specifics.canStopGuests === true,
     };
+    const reservation = findDependentReservation({ guestsWithDisks, isVoting }, runtime.config.reservations ?? []);
+    if (reservation !== undefined) return toReservedSkip(reservation);
     const obstacle = findDependencyObstacle(consumers, cluster, runtime.config);
     if (obstacle !== undefined) return obstacle;
     if (!plan.steps.some(isUpgradeStep)) return findUnmetBackupRequirement(machine, runtime.config, cluster) ?? plan;

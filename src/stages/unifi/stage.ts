@@ -209,6 +209,7 @@ export const unifiStage: MachinePatchStage = {
     };
   },
   configHintCommand: 'proxroll devices',
+  affectsNodes: true,
   listConfiguredMachines: (config) => listUnifiControllers(config).flatMap(([, { devices }]) => Object.values(devices)),
   readPatchStatus: async (runtime, cluster) => {
     const statuses = listUnifiControllers(runtime.config).map(async ([controller, settings]): Promise<readonly MachinePatchStatus[]> => {

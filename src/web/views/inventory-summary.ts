@@ -23,7 +23,7 @@ import { getProblemTone } from './open-problems.ts';
 export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 'rows'> {
   /** True if the account may see only part of the cluster, so rows and details have been removed. */
   readonly isRestricted: boolean;
-  /** True while a node is drained, because no other run can start until it is back in service. */
+  /** True while a node is drained, because no run patches a node until it is back in service. */
   readonly areRunsSuspended: boolean;
 }
 

@@ -132,7 +132,7 @@ function renderNextRunCell({ row, problems = [] }: AssessedRow, areRunsSuspended
   if (skipReason !== undefined)
     return markup`<b class="warn">skipped</b> ${renderSmall(isNoteReported(problems, row.title, skipReason.why) ? '' : skipReason.why)}`;
   if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
-  if (areRunsSuspended) return markup`suspended ${renderSmall('until the drain ends')}`;
+  if (areRunsSuspended && row.kind === 'node') return markup`suspended ${renderSmall('until the drain ends')}`;
   const notes = [
     ...(schedules === undefined ? [] : [formatScheduleNames(schedules)]),
     ...(reading?.manualRestartAdvice === undefined ? [] : ['the restart is left to you']),

@@ -63,7 +63,7 @@ function listFacts(
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : `, but not restarted for this${isRestricted ? '' : `; next: ${advice}`}`;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
-  const scheduled = areRunsSuspended ? 'suspended until the drain ends' : `included${by}${restartNote}`;
+  const scheduled = areRunsSuspended && row.kind === 'node' ? 'suspended until the drain ends' : `included${by}${restartNote}`;
   const included = isUnscheduled(row) ? 'no schedule patches it' : scheduled;
   return [
     ['Release', release?.name ?? 'unknown'],

@@ -61,7 +61,7 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
 function renderRestrictedDrainedNode({ node, sinceMs }: DrainedNode, permissions: AccountPermissions): SafeHtml {
   const isVisible = mayAuditNode(permissions, node);
   return markup`<h1>${isVisible ? node : 'A node'} is drained for maintenance</h1>
-    <p class="soft">It has been drained since ${formatDateTime(sinceMs)}. Scheduled runs are suspended until it is back in service.</p>
+    <p class="soft">It has been drained since ${formatDateTime(sinceMs)}. Scheduled runs patch no node until it is back in service.</p>
     ${isVisible ? markup`<p class="advice">When the work is done, an administrator runs <code class="command">${formatUndrainCommand(node)}</code></p>` : emptyHtml}${notice}`;
 }
 

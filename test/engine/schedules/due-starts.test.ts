@@ -120,17 +120,12 @@ test('a start may be meant for the queue within five minutes of its last check',
   assert.equal(mayHaveRequestedStart({ waiting: [] }, at('08T03:00')), false);
 });
 
-test('only the schedules that a run names may begin or continue past it', () => {
+test('a paused run holds up only the schedules that it names, and the runs that need its nodes', () => {
   const decide = (...runs: readonly UnfinishedRunFacts[]): unknown =>
     decideTimerStart({ queue: { waiting: [start] }, due: [] }, runs, nowMs);
-  assert.deepEqual(decide({ ...stuck, passingSchedules: ['guests'] }), { kind: 'begin', start });
-  assert.deepEqual(decide({ ...stuck, passingSchedules: ['nodes'] }, { ...aside, resumesAtMs: nowMs }), resumed);
-});
-
-test('a newer start replaces the waiting one of its schedule, and no other', () => {
-  const early = { name: 'early', dueAtMs: 0 };
-  assert.deepEqual(addDueStarts({ waiting: [start, early] }, config, at('09T00:00'), at('09T04:00')).queue.waiting, [
-    { name: 'guests', dueAtMs: at('09T03:00') },
-    early,
-  ]);
+  const passable = { ...stuck, letsOthersPass: true, heldSchedules: [] };
+  assert.deepEqual(decide(passable), { kind: 'begin', start });
+  assert.deepEqual(decide(passable, { ...aside, resumesAtMs: nowMs }), resumed);
+  assert.deepEqual(decide({ ...passable, heldSchedules: ['guests'] }), { kind: 'not-due' });
+  assert.deepEqual(decide(passable, { ...aside, resumesAtMs: nowMs, waitsForOtherRun: true }), { kind: 'begin', start });
 });

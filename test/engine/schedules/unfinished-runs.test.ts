@@ -54,8 +54,8 @@ for (const [what, path, text] of [
     const [older, newest] = [await site.addRun('window.closed', ofNodes), await site.addRun('window.closed')];
     assert.deepEqual(await read(site, 'letsOthersPass'), [[true], [true]]);
     site.files.set(path, text);
-    assert.deepEqual(await read(site, 'run', 'letsOthersPass', 'passingSchedules'), [
-      [newest, false, []],
-      [older, true, ['nodes']],
+    assert.deepEqual(await read(site, 'run', 'letsOthersPass'), [
+      [newest, false],
+      [older, true],
     ]);
   });

@@ -39,6 +39,8 @@ import { checkFailedKernels } from './nodes/failed-kernels.ts';
 import { checkWatchedNodes } from './nodes/node-health.ts';
 import { checkCanaries } from './guests/canaries.ts';
 import { checkKernelSeries, checkLeadNode } from './nodes/kernel-waits.ts';
+import { isFindingReserved } from '../../../gates/reservations.ts';
+import { patchesNodes } from './run-scope.ts';
 
 export type { PreflightScope } from './check-context.ts';
 
@@ -108,6 +110,7 @@ export type CheckName = (typeof preflightChecks)[number][0];
  */
 export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {
   const context = createPreflightContext(cluster, config, scope);
+  const { reservations } = config;
   const findings = preflightChecks.flatMap(([name, runCheck]) => {
     const drafts =
       config.rollback !== undefined
@@ -115,7 +118,10 @@ export function runPreflightChecks(cluster: ClusterState, config: Config, scope:
         : context.manualNode === undefined
           ? [runCheck(context)].flat()
           : runCheckForDrain(name, runCheck, context);
-    return drafts.map((draft) => ({ check: name, ...draft }));
+    const named = drafts.map((draft) => ({ check: name, ...draft }));
+    return reservations === undefined || patchesNodes(context)
+      ? named
+      : named.filter((finding) => !isFindingReserved(finding, reservations, cluster));
   });
   const needsRun = (finding: Finding): boolean => isBlockingFinding(finding) && finding.fixes?.some(({ startsRun }) => startsRun) === true;
   return addStorageConsumerWarnings([...findings.filter((finding) => !needsRun(finding)), ...findings.filter(needsRun)], cluster);

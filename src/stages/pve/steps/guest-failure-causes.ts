@@ -56,9 +56,11 @@ async function listStoppedGuests(context: RunContext): Promise<readonly GuestFac
  * Records a pause against the updates of the node, and adds them and their rollbacks to it. If guests have failed there, the new kernel and
  * the packages that start those guests are suspect together.
  */
-export async function blameUpdates(pause: PauseError, nodeInTurn: string, context: RunContext): Promise<PauseError> {
+export async function blameUpdates(cause: PauseError, nodeInTurn: string, context: RunContext): Promise<PauseError> {
   // A drain sends its guests to nodes that the run has already patched.
-  const node = pause.draft.failedOn ?? nodeInTurn;
+  const node = cause.draft.failedOn ?? nodeInTurn;
+  const failsGuests = cause.code === 'canary.failed' || cause.code === 'return.failed';
+  const pause = failsGuests ? new PauseError(cause.code, { ...cause.draft, suspects: [node] }) : cause;
   if (pause.code === 'canary.failed') {
     // A canary has its own records of packages, because the next run restarts it to try them again.
     const tried = await learnFromCanaryPause(pause, node, context);

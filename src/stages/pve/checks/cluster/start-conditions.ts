@@ -12,7 +12,7 @@ import { isNodeExcluded, isRebootHeldBack, locateNodeSetting } from '../../../..
 export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
 
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
-export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
+export const checkClusterLock: PreflightCheck = ({ cluster, config, scope, ownedByRun }) => {
   const { lock } = cluster;
   if (!lock.known) return buildReadFailureFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
   if (lock.value === 'free') {
@@ -26,7 +26,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
     };
   }
   const { node, run, sinceMs, manualNode } = lock.value;
-  if (run === ownedByRun.run) return [];
+  if (run === ownedByRun.run || config.reservations?.some((paused) => paused.run === run) === true) return [];
   const headline =
     manualNode === undefined
       ? `another run is in progress on ${node}`
@@ -56,12 +56,13 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
 };
 
 /** Blocks while a job or timer of another run may be active. The unit of a finished job only holds its result. */
-export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
+export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun, config: { reservations = [] } }) =>
   allHosts.flatMap(({ node, facts: { ourUnits, finishedUnits = [] } }) => {
     if (!ourUnits.known)
       return buildReadFailureFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
     const leftoverUnits = ourUnits.value.filter(
-      (unit) => !finishedUnits.includes(unit) && (ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run)),
+      (unit) =>
+        !finishedUnits.includes(unit) && ![ownedByRun, ...reservations].some(({ run }) => run !== undefined && belongsToRun(unit, run)),
     );
     if (leftoverUnits.length === 0) return [];
     return {
