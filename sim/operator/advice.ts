@@ -15,7 +15,10 @@ const detailsPattern = String.raw`(?:; seen: (?<evidence>.*?))?(?:; next: (?<adv
 const linePatterns: readonly (readonly [PrintedProblem['kind'], RegExp])[] = [
   [
     'pause',
-    new RegExp(String.raw`^run (?:paused|waits)(?: at (?<step>.+?))? \[(?<code>[\w.-]+)\].*?: (?<headline>.*?)${detailsPattern}`, 's'),
+    new RegExp(
+      String.raw`^(?:run paused|run waits|the run ends early)(?: at (?<step>.+?))? \[(?<code>[\w.-]+)\].*?: (?<headline>.*?)${detailsPattern}`,
+      's',
+    ),
   ],
   ['blocker', new RegExp(String.raw`^blocker: (?<headline>.*?) \[(?<code>[^\]]+)\]${detailsPattern}`, 's')],
   ['error', /^ended with an error: (?<headline>.*)$/s],

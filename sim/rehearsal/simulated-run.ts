@@ -166,6 +166,9 @@ export function toAgentExit(outcome: RunExecutionResult): AgentExit {
       advice: blockers.map(({ advice }) => advice).join('; '),
     };
   }
+  const postponed = outcome.kind === 'abandoned' ? outcome.state.postponed : undefined;
+  // As after a refusal, the way forward is a new run.
+  if (postponed !== undefined) return { kind: 'blocked', ...schedule, blockers: [postponed.headline], advice: postponed.advice };
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
   const { code = '', headline = '', advice = '', acceptable = [] } = outcome.state.paused ?? {};
   const drained = findDrainedNode(outcome.state);

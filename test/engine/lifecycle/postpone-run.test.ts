@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { World } from '../../../sim/world/world.ts';
+import { container, installUnattended, newKernel } from '../schedules/unattended-site.ts';
+
+function setInternet({ nodes, allMachines }: World, state: 'up' | 'down'): void {
+  for (const { apt, repositories } of [...nodes, ...allMachines])
+    if (state === 'up') apt.brokenRepositories.clear();
+    else for (const { uri } of repositories) apt.brokenRepositories.set(uri, `Temporary failure resolving '${new URL(uri).host}'`);
+}
+
+test('an outage that ends inside the window costs no update and sends no warning', async () => {
+  const { world, until, messages, publishFix, listUnfixed } = await installUnattended();
+  publishFix();
+  setInternet(world, 'down');
+  await until(10, '05:00');
+  setInternet(world, 'up');
+  await until(10);
+  assert.deepEqual([world.node('pve2').runningKernel, listUnfixed()], [newKernel, []]);
+  assert.deepEqual(
+    messages.filter(({ severity }) => severity !== 'info'),
+    [],
+  );
+});
+
+test('after an outage of the whole window, the guests are patched the next night and the nodes in their next window', async () => {
+  const { world, until, listPauses, publishFix, listUnfixed, type } = await installUnattended();
+  publishFix();
+  setInternet(world, 'down');
+  await until(10);
+  setInternet(world, 'up');
+  await until(11);
+  assert.deepEqual([listPauses(), listUnfixed()], [[], []]);
+  assert.match((await type('status')).output, /apt-get update failed on pve/);
+  await until(17);
+  assert.equal(world.node('pve2').runningKernel, newKernel);
+});
+
+test('a run that a person starts still pauses at a failed download', async () => {
+  const { world, type, program } = await installUnattended();
+  program.onRunEvent = (event) => void (event.type === 'plan.made' && setInternet(world, 'down'));
+  const { exit, output } = await type('run --yes');
+  assert.equal(exit, 4);
+  assert.match(output, /fetch\.failed/);
+});
+
+/** pve2 is drained and upgraded when another node loses its power. */
+async function loseNodeBeforeReboot(choose: (target: string) => string) {
+  const site = await installUnattended({
+    nodes: { pve1: {}, pve2: { newKernel }, pve3: {}, pve4: {} },
+    guests: { 110: container('wiki', 'pve1'), 120: { name: 'web', on: 'pve2' } },
+  });
+  const { world, program, events } = site;
+  program.onRunEvent = (event) => {
+    events.push(event);
+    if (event.type === 'step.done' && event.step === 'pve/pve2/upgrade')
+      world.boot.cutPower(world.node(choose(world.guest(120).node)), 'power', false);
+  };
+  await site.until(10);
+  return site;
+}
+
+test('a run that loses a node it has not touched brings its guests home and ends', async () => {
+  const { world, listPauses, messages } = await loseNodeBeforeReboot((target) => (target === 'pve3' ? 'pve4' : 'pve3'));
+  assert.deepEqual([listPauses(), world.guest(120).node, world.node('pve2').runningKernel === newKernel], [[], 'pve2', false]);
+  assert.match(JSON.stringify(messages), /pve\d is offline/);
+  assert.doesNotMatch(JSON.stringify(messages), /proxroll resume/);
+});
+
+test('a run pauses if the lost node has its guests', async () => {
+  const { listPauses } = await loseNodeBeforeReboot((target) => target);
+  assert.deepEqual(listPauses(), ['check.blocked']);
+});

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { mayPostponeRun, type InterruptedRun } from '../../src/gates/postponement.ts';
+import type { PauseCode } from '../../src/model/run/pause.ts';
+
+const run: InterruptedRun = {
+  isStartedByTimer: true,
+  changedNodes: [],
+  unverifiedNodes: [],
+  temporaryChanges: [],
+  awaitsReview: false,
+  wasLastHookAfter: false,
+};
+const guest = { vmid: 101, guest: 'qemu', title: 'vm 101 (web)' } as const;
+const cases: readonly (readonly [string, PauseCode, Partial<InterruptedRun>, boolean])[] = [
+  ['an untouched node that is down', 'check.blocked', { changedNodes: ['pve2'] }, true],
+  ['an obstacle, if a person has started it', 'refresh.failed', { isStartedByTimer: false }, false],
+  ['a failed upgrade', 'upgrade.failed', {}, false],
+  ['a request', 'asked', {}, false],
+  ['a closed window', 'window.closed', {}, false],
+  ['an obstacle while a node is unverified', 'check.blocked', { unverifiedNodes: ['pve2'] }, false],
+  ['a patched node that is down', 'host.silent', { changedNodes: ['pve3'] }, false],
+  ['a lost node in its HA maintenance', 'host.silent', { temporaryChanges: [{ kind: 'ha-maintenance', node: 'pve3' }] }, false],
+  [
+    'a lost node that has its guest',
+    'host.silent',
+    { temporaryChanges: [{ kind: 'guest-moved', ...guest, home: 'pve2', to: 'pve3' }] },
+    false,
+  ],
+  [
+    'a lost node whose guest it has stopped',
+    'host.silent',
+    { temporaryChanges: [{ kind: 'guest-stopped', ...guest, home: 'pve3' }] },
+    false,
+  ],
+  ['a failed before hook', 'hook.failed', {}, true],
+  ['a failed after hook', 'hook.failed', { wasLastHookAfter: true }, false],
+  ['an obstacle that follows an after hook', 'check.blocked', { wasLastHookAfter: true }, true],
+  ['an obstacle before the first node', 'fetch.failed', { awaitsReview: true }, true],
+  ['an obstacle before the review of the first node', 'check.blocked', { awaitsReview: true, changedNodes: ['pve2'] }, false],
+];
+
+for (const [cause, code, facts, ends] of cases)
+  test(`a run ${ends ? 'ends' : 'pauses'} at ${cause}`, () => {
+    assert.equal(mayPostponeRun(code, { headline: '', evidence: '', advice: '', suspects: ['pve3'] }, { ...run, ...facts }), ends);
+  });
