@@ -22,6 +22,7 @@ import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getRehearsalStages } from './selected-stages.ts';
 import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
+import { applyReservations } from '../../src/engine/lifecycle/other-runs.ts';
 
 export interface DiscoveryWithPlan {
   readonly cluster: ClusterState;
@@ -38,7 +39,8 @@ export async function planSimulatedCluster(
     startMs,
     targets,
     selections,
-  }: Pick<Scenario, 'world' | 'ownNode' | 'targets' | 'selections'> & { readonly startMs?: number },
+    reservations,
+  }: Pick<Scenario, 'world' | 'ownNode' | 'targets' | 'selections' | 'reservations'> & { readonly startMs?: number },
   config: Config,
 ): Promise<DiscoveryWithPlan> {
   const clock = new VirtualClock(startMs === undefined ? {} : { startMs });
@@ -55,7 +57,7 @@ export async function planSimulatedCluster(
   const stages = getRehearsalStages(omitUndefined({ selections }));
   const site: Runtime = { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages };
   const cluster = await clock.drive(discoverCluster(site));
-  return recordPlanning(withSchedule(site, config.runSchedule), async (recording) => {
+  return recordPlanning(withSchedule(applyReservations(site, reservations), config.runSchedule), async (recording) => {
     const words = config.runSchedule?.targets ?? targets;
     const limited = words === undefined ? recording : applyTargets(recording, words, [], cluster);
     // The run itself refuses targets that mean nothing.

@@ -94,6 +94,7 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
     only: [],
     ...(schedule === undefined ? omitUndefined({ targets: targets?.requested }) : { schedule: schedule.name }),
     selections: real.record.selections,
+    ...omitUndefined({ reservations: real.record.reservations }),
     seed,
     config: written,
     do: [],

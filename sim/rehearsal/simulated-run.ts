@@ -30,6 +30,7 @@ import { getRehearsalStages } from './selected-stages.ts';
 import { findDrainedNode } from '../../src/engine/journal/drained-node.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { requestNextScheduleTurn } from '../../src/engine/schedules/take-turns.ts';
+import { applyReservations } from '../../src/engine/lifecycle/other-runs.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;
@@ -94,7 +95,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
       };
       prepareRunTrigger(runtime, processContext, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))
         .then((trigger) => {
-          return startOrResumeRun(runtime, {
+          return startOrResumeRun(applyReservations(runtime, scenario.reservations), {
             only: processContext.only,
             ...getServiceTargets(processContext, trigger),
             trigger,

@@ -18,6 +18,7 @@ import type { ActionTrigger } from './action-trigger.ts';
 import { faultSwarmSchema } from '../swarm/swarm.ts';
 import type { FaultSwarm } from '../swarm/swarm.ts';
 import { presetWorlds } from '../world/presets.ts';
+import type { Reservation } from '../../src/model/run/reservation.ts';
 
 export interface Scenario {
   readonly file: string;
@@ -33,6 +34,8 @@ export interface Scenario {
   readonly schedule?: string;
   /** The only machines that each stage after the nodes may patch, and why it skips the others. Only `proxroll rehearse` reads this. */
   readonly selections?: Readonly<Record<string, StageSelection>>;
+  /** What the paused runs of the copied cluster have reserved. Only a rehearsal sets this. */
+  readonly reservations?: readonly Reservation[];
   /** The node to drain with `proxroll drain`, instead of patching the cluster. */
   readonly drain?: string;
   /** How the initial plan was approved: `shown` as with `proxroll run --plan DIGEST`, or `stored` as with `proxroll approve`. */

@@ -17,10 +17,14 @@ import { findReservation } from '../schedules/reservations.ts';
  */
 export function withReservations(runtime: Runtime, unfinished: readonly RunState[], own?: RunState): Runtime {
   const reservations = unfinished.flatMap((state) => (state.run === own?.run ? [] : (findReservation(state) ?? [])));
+  return applyReservations(runtime, reservations, (own?.plan?.nodePlans.length ?? 0) > 0);
+}
+
+export function applyReservations(runtime: Runtime, reservations: readonly Reservation[] = [], keepsNodes = false): Runtime {
   if (reservations.length === 0) return runtime;
   const informed = { ...runtime, config: { ...runtime.config, reservations } };
   const reserved = reservations.find(({ hasNodeWork }) => hasNodeWork);
-  if (reserved === undefined || (own?.plan?.nodePlans.length ?? 0) > 0) return informed;
+  if (reserved === undefined || keepsNodes) return informed;
   const nodes = excludeAllNodes(runtime.stages.nodes);
   const plan: typeof nodes.plan = (cluster, config, only) => ({
     ...nodes.plan(cluster, config, only),

@@ -1,6 +1,7 @@
 /** Keeps what the stages after the nodes read and decide, because a plan holds only part of it. */
 import type { InspectedSystem, PlanningRecord, StageSelection } from '../../model/plan/planning-record.ts';
 import type { MachinePatchStage, Runtime } from '../runtime.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 /** @param plan - Makes a plan with the runtime that it is given. */
 export async function recordPlanning<T extends object>(
@@ -22,5 +23,5 @@ export async function recordPlanning<T extends object>(
     stages: { ...runtime.stages, later },
     onSystemInspected: (machine, system) => void systems.set(machine, system),
   });
-  return { ...result, record: { systems: Object.fromEntries(systems), selections: Object.fromEntries(selections) } };
+  return { ...result, record: { systems: Object.fromEntries(systems), selections: Object.fromEntries(selections), ...omitUndefined({ reservations: runtime.config.reservations }) } };
 }

@@ -16,10 +16,11 @@ const maxWaitWithoutNodesMs = 30 * 60_000;
 export class OutageError extends PauseError {}
 
 export async function retryAfterOutage(first: unknown, attempt: () => Promise<void>, step: Step, context: RunContext): Promise<void> {
-  const { trigger, waves } = context.state();
+  const { trigger, waves, beganAtMs } = context.state();
   if (!(first instanceof OutageError) || trigger !== 'timer') throw first;
   // A machine that was already cut off must not delay the others every night.
-  if (isMachineStep(step) && (await readRecordBeforeRun(step.node, context))?.repositoryFault !== undefined) throw first;
+  const fault = isMachineStep(step) ? (await readRecordBeforeRun(step.node, context))?.repositoryFault : undefined;
+  if (fault !== undefined && fault.sinceMs < beganAtMs) throw first;
   const hasNodes = !isMachineStep(step) || waves.some(({ wave }) => wave === 'refresh');
   const limitMs = hasNodes ? minutesToMs(context.runtime.config.deadlines.drain) : maxWaitWithoutNodesMs;
   // The other half is for the machines that can be patched.
@@ -27,6 +28,8 @@ export async function retryAfterOutage(first: unknown, attempt: () => Promise<vo
   let failure = first;
   let polls = 0;
   const poll = async (waitedMs: number): Promise<PollResult<void>> => {
+    // Each attempt records the machine's broken repositories, and the next one must see them to end that problem.
+    delete context.perRun.machineRecords;
     try {
       if (polls++ > 0) return { value: await attempt() };
     } catch (error) {
@@ -43,4 +46,5 @@ export async function retryAfterOutage(first: unknown, attempt: () => Promise<vo
   };
   const notice = { subject: step.node, afterMs: 0, cleared: 'its repositories answer again, and the run continues' };
   await waitUntil({ purpose: 'precondition', timeoutMs, pollMs: minIntervalMs, notice, poll }, context);
+  delete context.perRun.machineRecords;
 }

@@ -5,12 +5,15 @@ import type { PackageSet } from '../packages/package-set.ts';
 import type { SkippedMachine } from './plan.ts';
 import type { PackageManager } from './step.ts';
 import type { FileSystemFacts } from '../cluster/node.ts';
+import type { Reservation } from '../run/reservation.ts';
 
 export interface PlanningRecord {
   /** The operating systems that could be patched, by the title of their guest or machine. */
   readonly systems: Readonly<Record<string, InspectedSystem>>;
   /** What each stage has decided, by its name. */
   readonly selections: Readonly<Record<string, StageSelection>>;
+  /** What the paused runs have reserved. */
+  readonly reservations?: readonly Reservation[];
 }
 
 export interface InspectedSystem {

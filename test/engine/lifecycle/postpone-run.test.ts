@@ -53,7 +53,7 @@ async function loseNodeBeforeReboot(choose: (target: string) => string) {
   const { world, program, events } = site;
   program.onRunEvent = (event) => {
     events.push(event);
-    if (event.type === 'step.done' && event.step === 'pve/pve2/upgrade')
+    if (event.type === 'step.started' && event.step === 'pve/pve2/upgrade')
       world.boot.cutPower(world.node(choose(world.guest(120).node)), 'power', false);
   };
   await site.until(10);

@@ -1,8 +1,6 @@
 intent: A half-upgraded node must keep only its own guests unpatched, until its run is resumed
 world: three-nodes
 days: 3
-nodes:
-  pve3: { pending: [{ name: qemu-server, to: 9.0.30 }] }
 guests:
   120: { kind: lxc, name: dns, on: pve1, memory: 1GiB, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
   121: { kind: lxc, name: wiki, on: pve3, memory: 1GiB, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
