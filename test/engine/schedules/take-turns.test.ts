@@ -110,18 +110,24 @@ test('repeats an interrupted start, gives up the third time, and forgets that of
   assert.equal(await restart({ ...guestsStart, name: 'removed' }), 'not-due');
 });
 
-test('continues a paused run in its window, with the start of its schedule, and makes it the newest run', async () => {
+test('continues a paused run in its window, with the start of its schedule, although another one is newer', async () => {
   const service = new Service(named);
-  const [run, other] = [await service.addRun('window.closed', ofNodes), await service.addRun('window.closed')];
-  assert.deepEqual([await service.start('06:00'), (await service.readQueue()).waiting, service.hasTriedToResume(run)], [{}, [], true]);
-  assert.deepEqual(await listRuns(service.runtime.ports.store), [other, run]);
+  const run = await service.addRun('window.closed', ofNodes);
+  await service.addRun('window.closed');
+  assert.deepEqual(
+    [await service.start('06:00'), (await service.readQueue()).waiting, service.hasTriedToResume(run)],
+    [{ resumes: run }, [], true],
+  );
 });
 
 test('a start waits for a paused run that continues now', async () => {
   const service = new Service(named).withQueue('05:50', [guestsStart]);
-  await service.addRun('window.closed', ofNodes);
+  const run = await service.addRun('window.closed', ofNodes);
   service.files.set('request.env', 'PROXROLL_ARGS=--renew\n');
-  assert.deepEqual([await service.start('06:00'), service.missed, (await service.readQueue()).waiting], [{}, [], [guestsStart]]);
+  assert.deepEqual(
+    [await service.start('06:00'), service.missed, (await service.readQueue()).waiting],
+    [{ resumes: run }, [], [guestsStart]],
+  );
 });
 
 test('a run that needs the operator holds up a start, which its reminder then names', async () => {
