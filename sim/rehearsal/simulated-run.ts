@@ -69,12 +69,14 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
   let blocking: readonly Finding[] = [];
   let state: RunState | undefined;
   let world: World | undefined;
+  let cancelledAfterMs: number | undefined;
   let afterwards: RehearsalOutcome | undefined;
 
   const main: AgentMain = (ports, processContext) =>
     new Promise<AgentExit>((resolve, reject) => {
       const onEvent: RunEventListener = ({ event }, now) => {
         state = now;
+        if (event.type === 'run.abandoned') cancelledAfterMs = ports.clock.now() - now.beganAtMs;
         const { level, text } = formatRunEvent(event, now);
         processContext.onEvent(event, text, state.run);
         const margin = world === undefined ? undefined : measureRebootMargin(event, now, world);
@@ -146,7 +148,8 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
       broken: rehearsal.brokenInvariants,
       notInjected: rehearsal.unfiredTriggers,
       guestsDown: listGuestsDown(rehearsal.world),
-      tookMs: rehearsal.tookMs,
+      // The timer's days go on after a cancellation.
+      tookMs: (rehearsal.ending.kind === 'abandoned' ? cancelledAfterMs : undefined) ?? rehearsal.tookMs,
     },
     problems: rehearsal.problems,
     nodesThatLostPower: listNodesThatLostPower(rehearsal.world),

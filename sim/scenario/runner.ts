@@ -367,11 +367,12 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
           startService: startByTimer,
           hasDelayedAction: () => delayed.size > 0,
         });
-  /** When the timer's days are over, the scenario counts as finished unless a run is still paused. */
-  const timerEnding = timer?.done.then(
-    (): ScenarioEnding =>
-      (hasUnfinishedRun() ? earlierEndings.filter(({ kind }) => kind !== 'finished').at(-1) : undefined) ?? { kind: 'finished' },
-  );
+  /** When the timer's days are over, the scenario counts as finished unless a run is still paused, or the last one was cancelled. */
+  const timerEnding = timer?.done.then((): ScenarioEnding => {
+    if (hasUnfinishedRun()) return earlierEndings.filter(({ kind }) => kind !== 'finished').at(-1) ?? { kind: 'finished' };
+    const lastEnd = journal.filter(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned').at(-1);
+    return { kind: cancellation !== undefined && lastEnd?.event.type === 'run.abandoned' ? 'abandoned' : 'finished' };
+  });
   /** Faults restart the simulated service whether or not a run is waiting for it. That must not start a new run after a cancellation. */
   const findEndingOfCancelledRun = (): ScenarioEnding | undefined => {
     if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath) || hasUnfinishedRun()) return undefined;
@@ -534,7 +535,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     holders,
     world,
     atStart,
-    finished: ending.kind === 'finished',
+    finished: ending.kind === 'finished' || (timer !== undefined && ending.kind === 'abandoned' && !hasUnfinishedRun()),
     endMs: clock.now(),
     stuck: ending.kind === 'stuck',
     processes: applySchedulesToProcesses(processes, journal),

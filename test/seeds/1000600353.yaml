@@ -149,4 +149,4 @@ do:
   - when: +26h after run paused
     person: abandons
 expect:
-  run: finished
+  run: abandoned

@@ -211,3 +211,27 @@ const parts: readonly (readonly [part: RehearsalProgress, tookMs: number, text: 
 ];
 for (const [part, tookMs, text] of parts)
   test(`shows the progress text '${text}'`, () => assert.equal(formatRehearsalProgress(part, tookMs), text));
+
+test('reports a cancelled run as cancelled, although the timer stays on', async () => {
+  const text = `intent: Cancelling the run of one schedule must not start the node reboots of the schedule that waits behind it
+world: three-nodes
+due: [pve2, pve3]
+days: 1
+guests:
+  120: { kind: lxc, name: app, on: pve1, memory: 1GiB, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } }
+config:
+  time_zone: UTC
+  guests: { patch: { 120: app } }
+  schedules:
+    containers: { schedule: sun 05:00, targets: ['type:ct'] }
+    nodes: { schedule: sun 05:00, stages: [nodes] }
+do:
+  - { when: guests/ct 120 (app)/upgrade started, person: pauses }
+  - { when: +6h after run paused, person: abandons }
+expect:
+  run: abandoned
+  nodes: { pve2: { reboots: 0 }, pve3: { reboots: 0 } }`;
+  const { out, exit } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(text));
+  assert.match(out, /\nThe run was cancelled after 6 h[^\n]*\n$/);
+  assert.equal(exit, 4);
+});
