@@ -121,7 +121,12 @@ async function reject(session: CliSession, target: RejectionTarget, options: Rej
   if (node !== undefined && findProtectedProduct(target.package) === undefined)
     session.print(`To take it back from a node: ${formatRollbackCommand(buildRollbackRequest(node, target))}`);
   const version = /[*~^]/.test(target.version) ? `'${target.version}'` : target.version;
-  session.print(`To lift it: proxroll reject --lift ${target.package} ${version}${machine === undefined ? '' : ` --machine ${machine}`}`);
+  const scope = machine === undefined ? '' : ` --machine ${machine}`;
+  if (getKernelSeriesPackage(target.package) !== undefined && target.version.includes('*'))
+    session.print(
+      `This does not cover the next kernel series. To keep that away too:\n    proxroll reject proxmox-default-kernel '*'${scope}`,
+    );
+  session.print(`To lift it: proxroll reject --lift ${target.package} ${version}${scope}`);
 }
 
 /** A pattern may match several kernels, so the rollback then chooses among the rejected ones. */

@@ -161,3 +161,13 @@ test('a node or guest that still has a rejected version is not up to date', asyn
   assert.match(await text('updates', 'web'), /rejected:? still in use: nginx 1\.26\.3-3/);
   assert.match(await text('updates', '--json'), /"rejectedVersions": \[ "nginx 1\.26\.3-3" \]/);
 });
+
+test('says that a kernel rejection does not cover the next series, and prints a command that does', async () => {
+  const world = { nodes: { pve1: { newKernel: '6.14.11-5-pve', newSeries: '6.17.4-2-pve' } } };
+  const program = await SimulatedProgram.make({ world, ownNode: 'pve1', config: '' });
+  const { out } = await program.calls(['reject', 'proxmox-kernel-6.14', '*']);
+  assert.match(out, /does not cover the next kernel series.*\n +proxroll reject proxmox-default-kernel '\*'\n/);
+  assert.equal((await program.calls(['reject', 'proxmox-default-kernel', '*'])).exit, 0);
+  await program.runs();
+  assert.equal(program.world.node('pve1').runningKernel, '6.14.11-4-pve');
+});
