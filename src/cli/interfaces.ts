@@ -43,6 +43,7 @@ import type { RollbackRequest } from '../model/run/rollback.ts';
 import type { CompletedListRefresh } from '../model/run/list-refresh.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
+import type { RebootReadiness } from '../stages/pve/checks/reboot-readiness.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> {
@@ -136,6 +137,8 @@ export interface DemoOptions {
 export interface CliActions {
   /** Runs the preflight checks. The plan covers the targets, or else only the nodes. The package lists are not refreshed first. */
   check(): Promise<PlanResult>;
+  /** Adds what would prevent a later reboot to the result of `check`. Returns `undefined` if there is nothing to predict. */
+  checkReboots(checked: PlanResult): Promise<RebootReadiness | undefined>;
   /** Checks whether the cluster is ready for the next major release, and lists the commands for the upgrade. */
   checkRelease(): Promise<ReleaseAssessment>;
   /**

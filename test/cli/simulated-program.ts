@@ -397,7 +397,7 @@ export class SimulatedProgram {
 
 function addSchedule(argv: readonly string[], schedule: string | undefined): readonly string[] {
   const [command = '', ...options] = argv;
-  const isUnscoped = options.every((option) => ['--json', '--yes', '--now', '--service'].includes(option));
+  const isUnscoped = options.every((option) => ['--json', '--yes', '--now', '--service', '--dry-run'].includes(option));
   return schedule !== undefined && isUnscoped && ['plan', 'check', 'rehearse', 'run', 'approve'].includes(command)
     ? [...argv, '--schedule', schedule]
     : argv;

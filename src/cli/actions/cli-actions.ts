@@ -46,6 +46,7 @@ import {
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { assessRebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -148,6 +149,9 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         plan: nodes.plan(clusterState, runtime.config, []),
       });
     },
+    // The temporary changes of an unfinished run would look like obstacles.
+    checkReboots: async (checked) =>
+      'run' in (await buildPreflightCheckScope(runtime, [])) ? undefined : assessRebootReadiness(checked, forSchedule().config),
     checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
     plan: async ({
       nodes,

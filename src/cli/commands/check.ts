@@ -3,7 +3,7 @@ import { listSelectingKeys } from '../../config/guest-patching.ts';
 import type { Config } from '../../config/schema.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
-import { sortFindingsBySeverity, formatFindings } from '../../report/plan/findings.ts';
+import { sortFindingsBySeverity, formatFindings, formatRebootVerdict } from '../../report/plan/findings.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { newRelease, oldRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
 import { CommandRefusedError } from '../errors.ts';
@@ -47,14 +47,15 @@ export function addCheckCommand(program: Command, session: CliSession): void {
     const actions = await session.connect();
     const result = await actions.check();
     const blockingRun = await findBlockingRun(actions, session.globals.schedule);
-    const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...result.findings];
+    const reboot = blockingRun === undefined ? await actions.checkReboots(result) : undefined;
+    const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...(reboot ?? result).findings];
     const blocked = findings.some(isBlockingFinding);
     assertAcceptedIdsExist(accept, findings);
     if (json)
       session.printJson(checkOutput, {
         blocked,
         findings: sortFindingsBySeverity(findings),
-        ...omitUndefined({ targets: result.plan.targets }),
+        ...omitUndefined({ targets: result.plan.targets, canReboot: reboot && !blocked && reboot.obstacles.length === 0 }),
       });
     // No check says why a target would be skipped, so its plan is shown too.
     else if (targets.length > 0 || schedule !== undefined)
@@ -65,6 +66,7 @@ export function addCheckCommand(program: Command, session: CliSession): void {
       session.print(formatFindings(findings, session.textOptions(), isPartial ? `${summary} on the nodes` : summary));
       if (isPartial && !blocked) session.print('For the guests and other machines, see: proxroll plan\n');
     }
+    if (!json && reboot !== undefined && (!blocked || reboot.obstacles.length > 0)) session.print(formatRebootVerdict(reboot.obstacles));
     session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
   });
 }

@@ -13,10 +13,12 @@ import type { CliActions } from '../interfaces.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliSession } from '../session.ts';
 import { rehearsalOutput } from '../json/rehearsal.ts';
+import { formatCommandWithScope } from '../../model/plan/targets.ts';
 
 interface RehearseOptions {
   readonly fail?: readonly string[];
   readonly everySingleFault?: true;
+  readonly newKernel?: true;
   readonly seed?: number;
   readonly save?: string;
   readonly schedule?: string;
@@ -29,6 +31,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     .description('simulate a run on a copy of this cluster, optionally with failures; changes nothing')
     .option('--fail <words>', "inject a failure, such as 'pve2 never-returns'; can be repeated", collectRepeatedOption)
     .addOption(new Option('--every-single-fault', 'repeat the simulation once for every possible fault at every step').conflicts('fail'))
+    .addOption(new Option('--new-kernel', 'assume that every node gets a new kernel, to try the reboots').conflicts('scenario'))
     .option('--seed <number>', 'random seed, for different timings; 0 uses typical durations', parseWholeNumberOption)
     .addOption(new Option('--save <file>', 'save the simulated cluster and its faults as a scenario file').conflicts('scenario'))
     .option('--scenario <file>', 'simulate the scenario in this file instead of this cluster; works on any machine')
@@ -44,12 +47,20 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
       const { scenarioText } = report;
       if (json) session.printJson(rehearsalOutput, buildRehearsalJson(report));
       else session.print(formatRehearsalReport(report, { ...session.textOptions(), ...omitUndefined({ scenario }) }));
+      if (!json && scenario === undefined && options.newKernel !== true && hasUntriedReboots(report))
+        session.print(`To try the reboots too: proxroll ${formatCommandWithScope('rehearse', report.plan)} --new-kernel`);
       if (save !== undefined && scenarioText !== undefined) {
         await writeFileNamedOnCommandLine(save, () => session.environment.writeText(save, scenarioText));
         session.printNotice(`The scenario was saved. Replay it with: proxroll rehearse --scenario ${save}`);
       }
       session.exit = getRehearsalExitCode(report);
     });
+}
+
+function hasUntriedReboots({ plan: { targets, schedule, nodePlans }, rehearsed: { end } }: RehearsalReport): boolean {
+  const coversNodes = targets?.nodes.length !== 0 && schedule?.stages?.includes('nodes') !== false;
+  const hasEnded = end.kind === 'finished' || end.kind === 'nothing-to-do';
+  return coversNodes && hasEnded && nodePlans.every(({ rebootReasons }) => rebootReasons.length === 0);
 }
 
 /**
@@ -99,14 +110,19 @@ const savedScenarioPrefix = '# The twin of ';
  */
 export async function runRehearseCommand(
   session: CliSession,
-  { fail = [], everySingleFault, seed, save, scenario }: RehearseOptions,
+  { fail = [], everySingleFault, newKernel, seed, save, scenario }: RehearseOptions,
 ): Promise<RehearsalReport> {
-  const [{ runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal }, { InvalidFaultError }, { ScenarioFileError }] =
-    await Promise.all([
-      import('../../../sim/rehearsal/rehearse.ts'),
-      import('../../../sim/rehearsal/fail-option.ts'),
-      import('../../../sim/scenario/yaml/parse-yaml.ts'),
-    ]);
+  const [
+    { runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal },
+    { InvalidFaultError },
+    { ScenarioFileError },
+    { assumeNewKernel },
+  ] = await Promise.all([
+    import('../../../sim/rehearsal/rehearse.ts'),
+    import('../../../sim/rehearsal/fail-option.ts'),
+    import('../../../sim/scenario/yaml/parse-yaml.ts'),
+    import('../../../sim/rehearsal/new-kernel.ts'),
+  ]);
   if (save !== undefined) await assertSafeToOverwrite(session, save);
   try {
     const setup =
@@ -118,7 +134,7 @@ export async function runRehearseCommand(
       session.printNotice(`Rehearsing ${Object.keys(nodes).length} nodes with ${Object.keys(guests).length} guests.`);
     const progress = new RehearsalProgressPrinter(session.environment.err, session.environment.clock);
     try {
-      return await runRehearsal(setup, {
+      return await runRehearsal(newKernel ? await assumeNewKernel(setup) : setup, {
         version: session.environment.version,
         fail,
         everySingleFault: everySingleFault === true,

@@ -40,9 +40,13 @@ const nodeUpgrade = object<NodeUpgrade>({
 export const checkOutput = named(
   'Check',
   'Whether a run, or the upgrade to the next release, can start.',
-  object<CheckResult & Partial<ReleaseAssessment> & Pick<Plan, 'targets'>>({
+  object<CheckResult & Partial<ReleaseAssessment> & Pick<Plan, 'targets'> & { readonly canReboot?: boolean }>({
     ...checkFields,
     targets: targetsField,
+    canReboot: [
+      optional(boolean),
+      'Whether the nodes could reboot. It is missing during a run, and if the plan already reboots all that it may.',
+    ],
     sequence: [optional(list(nodeUpgrade)), 'With `--release`: the nodes that remain, in their order.'],
   }),
 );

@@ -49,7 +49,7 @@ export function formatRunScope({ only, targets }: { readonly only: readonly stri
 }
 
 /** Returns a subcommand for advice, such as `run tag:web`, so that following the advice patches nothing else. */
-export function formatCommandWithScope<C extends 'plan' | 'run'>(
+export function formatCommandWithScope<C extends 'plan' | 'run' | 'rehearse'>(
   command: C,
   { targets, schedule }: { readonly targets?: RunTargets | undefined; readonly schedule?: RunSchedule | undefined },
 ): C | `${C} ${string}` {

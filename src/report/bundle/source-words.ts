@@ -120,23 +120,23 @@ efi eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergenc
 enabled-runtime enabling end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled enter entering
 enterprise entries entry entrypoint env eof eol eol-lts eol-server epoch epochnum eq equals err err-data err-truncated error
 error-on errors esac essential established estimate estimated esxi etc ether etimes evacuate evacuated evacuating eval even event
-events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir excluded excludes
-exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes
-executing exist exists exit exitcode exited expand expands expect expected expects expire expired expires explain export exporter
-exporter-flag exporter_build_info exporters ext4 extendedkeyusage extension extensions external extfile extra extra-time f f6
-f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-service
+events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded
+excludes exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed
+executes executing exist exists exit exitcode exited expand expands expect expected expects expire expired expires explain export
+exporter exporter-flag exporter_build_info exporters ext4 extendedkeyusage extension extensions external extfile extra extra-time
+f f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-service
 failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback falls false far
 faster fat fault faults feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer
 fewest fi figures file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems
-filetoolargeerror fill filled filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes
-fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag
-flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
-force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
-foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space freeze
-freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g g-s
-garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git give
-give-up give_up given gives giving global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good
-got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv
+filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished
+finishes fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing
+flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids
+force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable
+foresee foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space
+freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstype fsys-tarfile fu full fully function further fuse g
+g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git
+give give-up give_up given gives giving global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter
+good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv
 grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on
 guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left
 guest-locks guest-moved guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost
@@ -165,10 +165,10 @@ kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed ke
 kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels
 kernels.length kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind
 kmgt know known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects
-larger largest last last-check last-copy last-start.json lasting lasts late later later-run latest latestart latin-1 latin1 lc_all
-le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length
-less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
-limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
+larger largest last last-check last-copy last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1
+lc_all le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy
+length less let lets level lib lib64 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited
+limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
 limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links
 linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files
 list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
@@ -216,8 +216,8 @@ optional options options.get or order ordered orderly org.freedesktop.systemd1 o
 originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan
 osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data
 out-of-support out-truncated outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding
-over overfill overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode
-p p-256 pacific package package-versions packages packages.added pacman page paid panic parameter parent parse parsed
+over overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners
+ownnode p p-256 pacific package package-versions packages packages.added pacman page paid panic parameter parent parse parsed
 parselineafter part partial partially partition partitions partitions.length partly pass pass-stdin passed passed-through passes
 passin passing passphrase passthrough passwd password patch patchable patched patches patching path path.replaceall paths pause
 pause-and-cancel pause-between paused pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer
@@ -361,29 +361,29 @@ createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsO
 deadlines decided decision declaredShared degradedPools dependants describeRemedy description destination detail device devices
 differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained drainedNode
 drainedSinceMs dueAtMs dueRestart during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities error errorMs
-errors event everyS evidence exactly except excludedNodes executable exhausted exitCode expected expectedKernel expectedVotes
-expires exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs
-failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file fileSystem fileSystems files finalUptimeMs
-finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsUp followsUpdates forbiddenTargets
-freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown
-guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasCephServerPackages hasEnded
-hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates
-hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held
-heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id
-ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection installed installedOn
-installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration isCorrupt isCounted
-isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded
-isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive isLocal isLockedDown
-isManual isMention isMigratedLive isMoved isNamed isNode isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection
-isPreparing isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isRestartDue
-isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning
-isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait
-isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel keptRunning kernel kernelBefore
-kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels
-lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs
-lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes
-leftOut leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local
-lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode
+errors event everyS evidence exactly except excludedNodes excludesPaths executable exhausted exitCode expected expectedKernel
+expectedVotes expires exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests failedOn
+failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file fileSystem fileSystems
+files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsUp followsUpdates
+forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid
+guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
+hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages
+hasMoreCves hasNewerUpdates hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers
+headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host
+hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection
+installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration
+isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup
+isEqual isErasureCoded isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive
+isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isOnHold isOnlyRebalancing isOutOfSupport
+isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork
+isRequestQueued isRestartDue isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault
+isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp
+isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel
+keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind
+known label labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
+lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval
+leftMinutes leftOut leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers
+loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode
 maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS
 matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members
 membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing

@@ -1,6 +1,6 @@
 /** Formats the findings of the pre-flight checks for the terminal. Blockers come first, each with its evidence and its fix. */
 import { defaultConfigFile } from '../../config/source.ts';
-import { pluralize } from '../../model/text/format.ts';
+import { formatList, pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding, type FindingSeverity } from '../../model/run/finding.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatGroupedByHeading } from '../terminal/table.ts';
@@ -83,6 +83,13 @@ function formatVerdict(
   const warningCount = warnings === 0 ? '' : `, ${pluralize(warnings, 'warning')}`;
   if (blocking === 0) return `${colourize('green', 'Ready')}: ${readySummary}${warningCount}.\n`;
   return `${colourize('red', `${blockedSummary}: ${pluralize(blocking, 'reason')}`)}${warningCount}.\n`;
+}
+
+/** @param obstacles - The warnings that would prevent a reboot. */
+export function formatRebootVerdict(obstacles: readonly Finding[]): string {
+  if (obstacles.length === 0) return '\nA reboot could run when one is due.\n';
+  const codes = [...new Set(obstacles.map(({ check }) => `[${check}]`))];
+  return `\nA reboot could not run until you fix the ${obstacles.length === 1 ? 'warning' : 'warnings'} marked ${formatList(codes)}.\n`;
 }
 
 /** Prefixes the title with the finding's subject, unless the text already mentions it. */

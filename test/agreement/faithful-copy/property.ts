@@ -34,7 +34,7 @@ export async function compareRehearsalWithRun(
   const whole = await callForJson<{ readonly plan: Plan }>(program, ['plan']);
   const targets = chooseTargets(whole.plan);
   const { plan } = targets.length === 0 ? whole : await callForJson<{ readonly plan: Plan }>(program, ['plan', ...targets]);
-  const { findings } = await callForJson<FindingsAndPlan>(program, ['check', ...targets]);
+  const findings = await readTodaysFindings(program, targets);
   const rehearsal = await callForJson<RehearsalOutput>(program, ['rehearse', ...targets]);
   const violations = [
     ...rehearsal.broken.map((text) => `the rehearsal reports a safety violation: ${text}`),
@@ -43,6 +43,14 @@ export async function compareRehearsalWithRun(
     ...(await compareWithRealRun(await openCluster(predictable), targets, rehearsal)),
   ];
   return violations.map((text) => (targets.length === 0 ? text : `with the targets ${targets.join(' ')}: ${text}`));
+}
+
+/** `check` also warns of the obstacles of a later reboot, which no run does. A dry run then gives the results of the same checks. */
+async function readTodaysFindings(program: SimulatedProgram, targets: readonly string[]): Promise<FindingsAndPlan['findings']> {
+  const checked = await callForJson<FindingsAndPlan & { readonly canReboot?: boolean }>(program, ['check', ...targets]);
+  if (checked.canReboot !== false) return checked.findings;
+  const { findings } = await callForJson<FindingsAndPlan>(program, ['run', ...targets, '--dry-run']);
+  return findings.filter((finding) => checked.findings.some(({ check }) => check === finding.check));
 }
 
 async function callForJson<T>(program: SimulatedProgram, argv: readonly string[]): Promise<T> {
