@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=/usr/share/proxroll/schemas/config.schema.json
 # Every key of proxroll with its default. Uncomment those that you change.
-# Complete configurations to start from: /usr/share/doc/proxroll/docs/recommended.md
+# For the recommended settings of your cluster: proxroll config suggest
 # Check it with: proxroll config check
 # Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 

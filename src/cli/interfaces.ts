@@ -43,6 +43,7 @@ import type { RollbackRequest } from '../model/run/rollback.ts';
 import type { CompletedListRefresh } from '../model/run/list-refresh.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
+import type { ConfigFileText, ConfigSuggestion } from './suggestion/suggest-config.ts';
 import type { RebootReadiness } from '../stages/pve/checks/reboot-readiness.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
@@ -349,7 +350,12 @@ export interface CliActions {
   /** Sends a reminder if a node is drained and none was sent today, and waits for its delivery. */
   remindOfDrainedNode(): Promise<void>;
   /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
-  guests(vmids: readonly number[]): Promise<readonly GuestListRow[]>;
+  guests(
+    vmids: readonly number[],
+    options: { readonly withConfigLines: boolean },
+  ): Promise<{ readonly guests: readonly GuestListRow[]; readonly configLines: readonly string[] }>;
+  /** Suggests the settings that this configuration file lacks, without changing anything. */
+  suggestConfig(existing: ConfigFileText): Promise<ConfigSuggestion>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */

@@ -15,6 +15,7 @@ const activityByAction = {
   refreshInventory: 'Inspecting the machines',
   surveyVersions: 'Looking for that package on the machines',
   guests: 'Inspecting the guests',
+  suggestConfig: 'Inspecting the cluster and its guests',
   devices: 'Reading the UniFi devices',
   metrics: inspecting,
   writeMetrics: inspecting,

@@ -33,7 +33,7 @@ const helps: readonly [argv: string, text: string][] = [
       cancel                end the active or paused run, and undo its temporary
                             changes
       history [run]         list, show or compare past runs
-      config                check or show the configuration
+      config                suggest, check or show the configuration
 
     Work on a node, or skip it:
       drain <node>          empty a node, so that you can work on it or power it off
@@ -175,12 +175,14 @@ const helps: readonly [argv: string, text: string][] = [
     `
     Usage: proxroll config [options] [command]
 
-    check or show the configuration
+    suggest, check or show the configuration
 
     Options:
       -h, --help       show this help
 
     Commands:
+      suggest          print the recommended settings that the configuration lacks,
+                       to append with >>
       check [options]  check the configuration; report errors with line numbers
       show [options]   show the settings that you changed, with their defaults
       apply            apply the configured schedule to proxroll.timer; this happens
@@ -212,6 +214,7 @@ for (const command of [
   'config check',
   'config show',
   'config sudoers',
+  'config suggest',
 ])
   test(`proxroll ${command} --help works without a cluster`, async () => {
     const { out, exit } = await runFakeCli([...command.split(' '), '--help']);

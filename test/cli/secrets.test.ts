@@ -75,6 +75,7 @@ const everyCommand: readonly (readonly string[])[] = [
   ['config', 'show'],
   ['config', 'show', '--json'],
   ['config', 'sudoers'],
+  ['config', 'suggest'],
   ['config', 'check'],
   ['config', 'check', '--json'],
   ['notify', 'test'],

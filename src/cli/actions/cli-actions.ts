@@ -47,6 +47,7 @@ import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { assessRebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
+import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
 import type { CliActions } from '../interfaces.ts';
@@ -310,10 +311,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       }
       return (await sendControlRequest(store, request, caller, invocation)) ? 'delivered' : 'cancelled';
     },
-    guests: async (vmids) => {
+    guests: async (vmids, { withConfigLines }) => {
       const readOnly = toReadOnlyRuntime(runtime);
-      return listGuestUpdateStatuses(readOnly, await discoverCluster(readOnly), vmids);
+      const cluster = await discoverCluster(readOnly);
+      const guests = await listGuestUpdateStatuses(readOnly, cluster, vmids);
+      return { guests, configLines: withConfigLines ? await suggestGuestLines(guests, cluster, readOnly) : [] };
     },
+    suggestConfig: (existing) => suggestConfig(toReadOnlyRuntime(runtime), existing),
     devices: async (controller) => {
       const readOnly = toReadOnlyRuntime(runtime);
       return listUnifiDevices(readOnly, await discoverCluster(readOnly), controller);

@@ -32,9 +32,15 @@ import { isEmptyGroup, resolveScheduleTargets, resolveTargets } from '../../engi
 import { findLikelyUpdateMistake } from '../../model/recipes/update-setting.ts';
 import { knownValue } from '../../model/query-result.ts';
 import { stageNames } from '../../config/sections/schedules.ts';
+import { posixQuoteAll } from '../../model/text/posix-quote.ts';
+import { formatFindingTitle, groupSimilarFindings } from '../../report/plan/findings.ts';
 
 export function addConfigCommand(program: Command, session: CliSession): void {
-  const config = program.command('config').description('check or show the configuration');
+  const config = program.command('config').description('suggest, check or show the configuration');
+  config
+    .command('suggest')
+    .description('print the recommended settings that the configuration lacks, to append with >>')
+    .action(() => printSuggestion(session));
   config
     .command('check')
     .description('check the configuration; report errors with line numbers')
@@ -85,6 +91,26 @@ export function addConfigCommand(program: Command, session: CliSession): void {
         );
       session.print(formatSudoersFile(effective.ssh_user));
     });
+}
+
+/** Only the settings go to stdout, so that it can be appended to the file. */
+async function printSuggestion(session: CliSession): Promise<void> {
+  const actions = await session.connect();
+  const { configFile } = session.globals;
+  const file = configFile ?? defaultConfigFile;
+  const text = await session.environment.readText(file).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return '';
+    throw error;
+  });
+  const { addition, obstacles } = await actions.suggestConfig({ file, text });
+  const command = configFile === undefined ? 'proxroll' : `proxroll -c ${posixQuoteAll([file])}`;
+  if (addition === '') session.printNotice(`There is nothing to add to ${file}.`);
+  else session.print(addition);
+  if (addition !== '' && session.environment.out.isTerminal)
+    session.printNotice(`\nNothing was written. To append these lines:\n    ${command} config suggest >> ${posixQuoteAll([file])}`);
+  if (obstacles.length === 0) return;
+  const titles = groupSimilarFindings(obstacles).map(([finding]) => `  ${formatFindingTitle(finding)}`);
+  session.printNotice(['', 'This would still prevent a run or a reboot:', ...titles, `For the fixes: ${command} check`].join('\n'));
 }
 
 /**

@@ -13,8 +13,8 @@ export function addGuestsCommand(program: Command, session: CliSession): void {
     .action(async (vmids: readonly string[], { json }: { json?: true }) => {
       const invalid = vmids.find((vmid) => !/^[1-9]\d{2,8}$/.test(vmid));
       if (invalid !== undefined) throw new CommandRefusedError(`${invalid} is not a VMID`, '', 'give the number of a guest, such as 101');
-      const guests = await (await session.connect()).guests(vmids.map(Number));
+      const { guests, configLines } = await (await session.connect()).guests(vmids.map(Number), { withConfigLines: !json });
       if (json) session.printJson(guestListOutput, guests);
-      else session.print(formatGuestUpdateTable(guests, session.textOptions()));
+      else session.print(formatGuestUpdateTable(guests, configLines, session.textOptions()));
     });
 }

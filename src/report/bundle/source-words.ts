@@ -22,9 +22,9 @@ export const sourceWords: string = `
 /etc/systemd/system/sockets.target.wants /etc/vzdump.conf /etc/yum.repos.d /feature /g /gm /ha-on /has /home /i.exec /i.test
 /issue /journal.jsonl /key.pem /kills.json /late-damage.json /log /lost-journal /lrm_status /lxc /maintenance-off /message
 /metrics /migrate /mnt/data/proxroll-update /mnt/pve /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent
-/nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /plan /proc /proc/1/stat /proc/cpuinfo
-/proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix /proc/self /proc/self/fd/3
-/proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats /proc/sys/kernel/bootloader_type
+/nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /plan /proc /proc/1/stat
+/proc/cpuinfo /proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix /proc/self
+/proc/self/fd/3 /proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats /proc/sys/kernel/bootloader_type
 /proc/sys/kernel/kexec_load_disabled /proc/sys/kernel/panic /proc/sys/kernel/random/boot_id /proc/uptime /prove
 /proxroll-maintenance.conf /proxy/network /qemu /reboot /recipe /reject /restart /resume-attempt /return /root
 /root/.ssh/id_ed25519 /root/.ssh/id_rsa /root/.ssh/known_hosts /run /run/openrc /run/openrc/started /run/openrc/starting
@@ -220,12 +220,12 @@ over overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.servic
 ownnode p p-256 pacific package package-versions packages packages.added pacman page paid panic parameter parent parse parsed
 parselineafter part partial partially partition partitions partitions.length partly pass pass-stdin passed passed-through passes
 passin passing passphrase passthrough passwd password patch patchable patched patches patching path path.replaceall paths pause
-pause-and-cancel pause-between paused pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer
-peer-client peer-disk pem pending per period periodic perl permanently permission permissions persists personalities
-pg_availability pg_degraded pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pglog_hardlimit pgp phase phased php phrase
-physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known
-pins.value.pinned pins.value.pinnedfornextboot pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed
-plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman
+pause-and-cancel pause-between pause.requested paused pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct
+pct-restart peer peer-client peer-disk pem pending per period periodic perl permanently permission permissions persists
+personalities pg_availability pg_degraded pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pglog_hardlimit pgp phase
+phased php phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning
+pins pins.known pins.value.pinned pins.value.pinnedfornextboot pipe pk pkey pkeyopt pkgcache place placement places plain plan
+plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman
 podman-restart.service point policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio
 pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs
 poolmetadatasize pools port portal portals ports positive possible possibly possibly-worse post post-invoke post-invoke-success
@@ -318,7 +318,7 @@ try-kernel trying tue tuesday tunnel turn turns twelve twice two two-factor two-
 u u+x uap uas ubuntu ucf-dist ucsta udev udevadm udp udpports uefi ui uid ulimit umask un unable uname unattended
 unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised unavailable
 unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear unconfirmed
-undecided undef undeletable under under-way understood undo undoes undoing undone undrain undrain.not-ready unexpected
+undecided undef undeletable under under-way understood undo undo.failed undoes undoing undone undrain undrain.not-ready unexpected
 unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end
 unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlisted unload unlock unlock-and-remove unmask
 unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unprivileged
@@ -338,10 +338,11 @@ web-interface web.listen-address webhook webserviceerror wed wednesday week week
 when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why why-not wildcards will
 winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list
 with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect
-word words words.push work work-left work-remaining worked working workloads works worse would writable write write-code-cache
-write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
-x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yourself z zfs zfs-initramfs
-zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
+word words words.push work work-left work-remaining work.postponed worked working workloads works worse would writable write
+write-code-cache write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file
+x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yourself
+z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols
+zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -368,61 +369,61 @@ files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firs
 forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid
 guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
 hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages
-hasMoreCves hasNewerUpdates hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers
-headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host
-hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection
-installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration
-isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup
-isEqual isErasureCoded isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLive
-isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isOnHold isOnlyRebalancing isOutOfSupport
-isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork
-isRequestQueued isRestartDue isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault
-isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp
-isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning keptBack keptKernel
-keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind
-known label labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
-lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval
-leftMinutes leftOut leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers
-loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode
-maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS
-matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members
-membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
-missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named names namesCves naturallySorted nearlyFull needRestart needed
-neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node
-nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered
-offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas
-openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes
-outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages partitions
-passedKernel passedRunPausedAtMs passes password patched patchedAtMs path pathMounts pause paused pausedAtMs pauses peerBoots
-peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned
-plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present preventsSuccess
-priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy purpose
-pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading
-reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
-rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
-refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
-remembered removals replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
-requiresApproval resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode
-result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes
-row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled
-scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo
-seq series served server serverLocations serverTasks servers service services set settings settled severity sha256 share shared
-shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
-singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots
-soak source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS
-startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids
-stopping storage storageServers storages stranded strict stuck subState subject subjects subscribed suite summary supportEnd
-supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
-thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
-toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
-uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
-unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
-unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
-unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
-updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
-usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
-voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
-watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
-withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand
+headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks
+hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited
+injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly
+isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade
+isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand
+isKernel isKexecOff isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold
+isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering isRegex
+isRejectedInstall isRemainingWork isRequestQueued isReserved isRestartDue isRollback isRoutine isShutdownScheduled isShuttingDown
+isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown
+isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin
+keepsRunning keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge
+kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts
+lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial
+leavesReboot left leftByApproval leftMinutes leftOut leftovers level lines linkMbit links listed listedAtMs listsFetchedAtMs live
+loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine
+machines macs made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings
+margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs
+mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize
+minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more
+mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named names namesCves naturallySorted
+nearlyFull needRestart needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs
+nextStartMs noContactReason node nodeId nodeJs nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note
+notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
+onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out
+outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager
+packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause
+paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
+pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
+postponed precheck precondition present preventsSuccess priorities probes problem problems process processors program
+protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate
+quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
+rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges
+redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions
+rejections rejects release remainingDays remedy remembered removals replaces replacesRejected replica_age_minutes replicas
+replicated repositories request requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft
+restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
+rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running runningKernel
+runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security
+securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks
+servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS
+shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason
+skipped skippedByConfig skippedMachines skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages
+stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun
+state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck subState
+subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
+takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
+timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
+trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
+unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
+unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
+unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
+unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
+uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions
+vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
+waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
+whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;

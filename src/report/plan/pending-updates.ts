@@ -5,7 +5,6 @@
 import { defaultConfigFile } from '../../config/source.ts';
 import { suggestValidEntryName } from '../../config/sections/value-schemas.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import { escapeControlCharacters } from '../../model/text/untrusted-text.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { NetworkDeviceListRow, UnreachableNetworkController } from '../../model/network/network-device.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
@@ -13,7 +12,12 @@ import type { TextOutputOptions } from './findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 
-export function formatGuestUpdateTable(guests: readonly GuestListRow[], options: TextOutputOptions): string {
+/** @param configLines - The suggested lines below `guests.patch`. */
+export function formatGuestUpdateTable(
+  guests: readonly GuestListRow[],
+  configLines: readonly string[],
+  options: TextOutputOptions,
+): string {
   if (guests.length === 0) return 'No matching guests.\n';
   const { width } = options;
   const columns = ['guest', 'node', 'system', 'pending', 'enrolled', 'last patched'].map((title) => ({ title }));
@@ -33,12 +37,12 @@ export function formatGuestUpdateTable(guests: readonly GuestListRow[], options:
   const staleLists = guests.flatMap((guest) =>
     guest.stale === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, guest.stale, width),
   );
-  const unconfigured = guests.filter(({ named, why }) => !named && why === undefined);
+  const indented = configLines.map((line) => `    ${line}`);
   return [
     ...formatTable(columns, rows, width),
     ...(staleLists.length === 0 ? [] : ['', 'These machines may have more updates than are shown:', ...staleLists]),
     ...(unpatchable.length === 0 ? [] : ['', 'These cannot be patched yet:', ...unpatchable]),
-    ...formatConfigSnippet('patch', ['guests:', '  patch:'], unconfigured.map(formatGuestConfigLine), options),
+    ...formatConfigSnippet('patch', ['guests:', '  patch:'], indented, options),
     '',
   ].join('\n');
 }
@@ -63,11 +67,6 @@ function formatPendingUpdates({ pending, security = 0, restartDue, stale }: Gues
     ...(security === 0 ? [] : [`${security} security`]),
     ...(restartDue === true ? ['restart due'] : []),
   ].join(', ');
-}
-
-/** Quotes the guest's name if YAML would read it as something other than a string, such as `no`. */
-function formatGuestConfigLine({ vmid, name }: GuestListRow): string {
-  return `    ${vmid}: ${/^[a-z][a-z0-9.-]*$/i.test(name) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(name) ? name : escapeControlCharacters(JSON.stringify(name))}`;
 }
 
 export function formatDeviceUpdateTable(

@@ -47,7 +47,7 @@ export function suggestCommandOnly(cause: string, machine: MachineToPatch, syste
 }
 
 /** Lists what the machine lacks of a command and a way back. Without a check, its snapshot is never rolled back. */
-function suggestCommandSettings({ settings, guest }: MachineToPatch, system: OsRelease): readonly string[] {
+export function suggestCommandSettings({ settings, guest }: MachineToPatch, system: OsRelease): readonly string[] {
   return [
     ...(settings.update === undefined ? [suggestUpdateSetting(system)] : []),
     ...(guest !== undefined && settings.snapshot === false ? ['snapshot: true'] : []),
@@ -59,8 +59,12 @@ function describeRecipeCaveat({ settings }: MachineToPatch, system: OsRelease): 
   return settings.update === undefined && isHomeAssistantOs(system) ? `; ${untestedRecipeNote}` : '';
 }
 
-function suggestUpdateSetting({ family }: OsRelease): string {
-  const recipe = Object.entries(recipesByFamily).find(([id]) => family.includes(id))?.[1];
+export function findSystemRecipe({ family }: OsRelease): string | undefined {
+  return Object.entries(recipesByFamily).find(([id]) => family.includes(id))?.[1];
+}
+
+function suggestUpdateSetting(system: OsRelease): string {
+  const recipe = findSystemRecipe(system);
   return recipe === undefined ? 'update: COMMAND' : `update: 'recipe:${recipe}'`;
 }
 

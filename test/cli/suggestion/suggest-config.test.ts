@@ -1,0 +1,170 @@
+/** Tests `proxroll config suggest`, and the lines of `proxroll guests`, by appending their output to the configuration. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestSpec, OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
+import { parseScenario } from '../../../sim/scenario/scenario.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+const zfs = { type: 'zfspool', content: 'images,rootdir' } as const;
+const storages = { zfs, shared: { type: 'nfs', content: 'images' }, usb: { type: 'dir', content: 'backup' } } as const;
+const bindMount = { config: { mp0: '/srv,mp=/srv' } };
+const group = 'type:ct: { snapshot: if-possible, backup: usb }';
+
+function ct(name: string, inside: OsSpec = {}, more: Partial<GuestSpec> = {}): GuestSpec {
+  return { kind: 'lxc', name, on: 'pve1', storage: 'zfs', inside: { services: [`${name}.service`], ...inside }, ...more };
+}
+
+function vm(name: string, more: Partial<GuestSpec> = {}): GuestSpec {
+  return ct(name, {}, { kind: 'qemu', config: { agent: '1' }, ...more });
+}
+
+function createProgram(guests: readonly GuestSpec[], config = '', more: Partial<WorldSpec> = {}): Promise<SimulatedProgram> {
+  const world = { nodes: { pve1: {} }, storages, guests: Object.fromEntries(guests.map((guest, index) => [110 + index, guest])), ...more };
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config });
+}
+
+async function appendSuggestion(program: SimulatedProgram): Promise<string> {
+  const { config } = program;
+  const { exit, out, err } = await program.calls(['config', 'suggest']);
+  assert.deepEqual([exit, err, program.config], [0, '', config]);
+  program.config += out;
+  const checked = await program.calls(['check']);
+  assert.equal(checked.exit, 0, checked.out + checked.err);
+  return out;
+}
+
+function listPatchEntries(text: string): readonly string[] {
+  return (text.match(/^ {4}[^#].*/gm) ?? []).map((line) => line.replace(/ #.*/, '').trim());
+}
+
+const fuse = { files: { '/proc/self/mounts': '/dev/sda1 / ext4 rw 0 0\nsource /cloud fuse.rclone rw 0 0\n' } };
+const cases: readonly (readonly [title: string, guests: readonly GuestSpec[], config: string, entries: readonly string[]])[] = [
+  ['no guest', [], '', []],
+  ['only a VM without an agent', [{ name: 'router', on: 'pve1', storage: 'zfs' }], '', []],
+  ['ordinary containers', [ct('web'), ct('media', {}, bindMount)], '', [group]],
+  ['a database', [ct('mariadb')], '', [group, '110: { name: mariadb, snapshot: keep, backup: usb }']],
+  [
+    'a database in Docker',
+    [ct('apps', { containers: ['immich_postgres'] })],
+    '',
+    [group, '110: { name: apps, snapshot: keep, backup: usb }'],
+  ],
+  ['a FUSE mount', [ct('mariadb', fuse)], '', [group, '110: { name: mariadb, snapshot: false, backup: false }']],
+  ['an appliance', [ct('pbs', { files: { '/usr/sbin/proxmox-backup-manager': '' } })], '', [group, '110: false']],
+  ['a frozen database', [ct('web'), ct('mariadb', {}, { tags: ['frozen'] })], '', [group, 'tag:frozen: never']],
+  ['VMs with agents', [vm('a'), vm('b')], '', ['type:vm: { snapshot: if-possible, backup: usb }']],
+  [
+    'a pool beside a stopped VM',
+    [vm('a', { pool: 'linux' }), vm('b', { pool: 'linux' }), vm('c'), vm('d', { status: 'stopped' })],
+    '',
+    ['pool:linux: { snapshot: if-possible, backup: usb }', '112: { name: c, snapshot: if-possible, backup: usb }'],
+  ],
+  ['an excluded database', [ct('web'), ct('mariadb')], 'guests.patch.mariadb: false', [group]],
+  ['a setting for all guests', [ct('web')], 'guests.patch.all: { snapshot: keep }', []],
+  ['the exclusion of all guests', [ct('web')], 'guests.patch.all: false', []],
+  ['a guest without a snapshot', [ct('a'), ct('b')], 'guests.patch.a: true', [group, '110: { name: a, snapshot: false, backup: false }']],
+  ['a VMID without a snapshot', [ct('a'), ct('b')], 'guests.patch.110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
+  ['a list of guests', [ct('a'), ct('b')], 'guests:\n  patch:\n    - 110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
+];
+for (const [title, guests, config, entries] of cases)
+  test(`suggests the entries for ${title}, and then nothing more`, async () => {
+    const program = await createProgram(guests, config);
+    const text = await appendSuggestion(program);
+    assert.deepEqual(listPatchEntries(text), entries);
+    assert.equal(text.includes('A rollback discards all data'), entries.length > 0);
+    assert.deepEqual(listPatchEntries((await program.calls(['config', 'suggest'])).out), []);
+  });
+
+test('neither repeats nor overrides existing settings, also in an old spelling', async () => {
+  const config = 'guests: { default: migrate }\nrestart_for_fixes: guests\nschedule: sat 01:00';
+  const program = await createProgram([], config);
+  assert.deepEqual(await program.calls(['config', 'suggest']), {
+    exit: 0,
+    out: '',
+    err: 'There is nothing to add to /etc/proxroll/config.yaml.\n',
+  });
+});
+
+test('prints nothing that would spoil the file', async () => {
+  const { exit, out, err } = await (await createProgram([], '{ reboot: never }')).calls(['config', 'suggest']);
+  assert.deepEqual([exit, out], [2, '']);
+  assert.match(err, /could not be appended/);
+});
+
+test('takes the storage of the backup job, and avoids its time', async () => {
+  const backupJobs = [{ storage: 'vault', afterMs: 23 * 3_600_000, schedule: '03:00' }];
+  const text = await appendSuggestion(await createProgram([ct('web')], '', { storages: { ...storages, vault: storages.usb }, backupJobs }));
+  assert.match(text, /backup: vault.*\[daily 05:00\].*\[sun 06:00\], windows: \[sun 06:00-10:00\]/s);
+});
+
+test('uses the storage local only for a guest that cannot have a snapshot', async () => {
+  const program = await createProgram([ct('web'), ct('media', {}, bindMount)], '', { storages: { zfs, shared: storages.shared } });
+  assert.deepEqual(listPatchEntries(await appendSuggestion(program)), [
+    'type:ct: { snapshot: if-possible }',
+    '111: { name: media, snapshot: if-possible, backup: local }',
+  ]);
+});
+
+test('the recipes work once they are uncommented', async () => {
+  const program = await createProgram([
+    ct('dns', { services: ['pihole-FTL.service', 'mariadb.service'] }),
+    ct('rolling', { system: 'arch' }),
+    ct('proxy', {}, { tags: ['community-script'] }),
+    vm('house', { inside: { system: 'haos' } }),
+  ]);
+  program.config = (await appendSuggestion(program)).replaceAll(/# (\S+: \{)/g, '$1');
+  const { out, err } = await program.calls(['plan']);
+  for (const recipe of ['pihole', 'arch', 'community-scripts', 'home-assistant-os']) assert.ok(out.includes(recipe), out + err);
+});
+
+function createCluster(keys: string, config = ''): Promise<SimulatedProgram> {
+  const { world, ownNode } = parseScenario(`intent: The suggestion must fit\nexpect: { run: finished }\n${keys}`, 'the test');
+  return SimulatedProgram.make({ world, ownNode, config });
+}
+
+const withNas = `world: three-nodes
+due: []
+storages: { tank: { type: nfs, served-by: 110 } }
+guests: { 101: { storage: tank }, 110: { name: nas, on: pve2, config: { hostpci0: '0000:03:00.0' } } }`;
+
+test('shuts down the guests of a storage server, unless the owner has chosen their policy', async () => {
+  assert.match(await appendSuggestion(await createCluster(withNas)), /^guests\.policy\.101: shutdown$/m);
+  const { out, err } = await (await createCluster(withNas, 'guests.policy.web: migrate')).calls(['config', 'suggest']);
+  assert.doesNotMatch(out, /policy\.101/);
+  assert.match(err, /would still prevent a run or a reboot:\n.*\[storage-servers\]/);
+});
+
+test('turns off only the load balancer that is in use', async () => {
+  const text = await appendSuggestion(
+    await createCluster("world: three-nodes\nguests: { 102: { ha: { state: started } } }\ncrs: 'ha=dynamic,ha-auto-rebalance=1'"),
+  );
+  assert.deepEqual(text.match(/^deactivate.*/gm), ['deactivate_rebalance: true']);
+});
+
+test('never accepts a loss of quorum', async () => {
+  const { out, err } = await (await createCluster('world: two-nodes')).calls(['config', 'suggest']);
+  assert.doesNotMatch(out, /quorum/);
+  assert.match(err, /\[quorum\]/);
+});
+
+test('the lines of proxroll guests get a broken container rolled back', async () => {
+  const program = await createProgram([ct('media', { pending: [{ name: 'nano', from: '8.4-1', to: '8.4-2' }] }), ct('dovecot')]);
+  const { out } = await program.calls(['guests']);
+  program.config = out.slice(out.indexOf('guests:\n'));
+  assert.match(program.config, /A rollback discards all data/);
+  assert.deepEqual(listPatchEntries(program.config), [
+    '110: { name: media, snapshot: if-possible, backup: usb }',
+    '111: { name: dovecot, snapshot: keep, backup: usb }',
+  ]);
+  const inside = program.world.guest(110).inside ?? assert.fail();
+  const stop = program.world.log.listen(({ event }) => {
+    if (event.type !== 'package.changed') return;
+    stop();
+    Object.assign(inside, { services: inside.services.filter((unit) => unit !== 'media.service'), failedUnits: ['media.service'] });
+  });
+  await program.runs();
+  assert.ok(
+    program.commands.some(({ command }) => command.argv.join(' ').includes('pct rollback 110')),
+    program.log,
+  );
+});
